@@ -143,7 +143,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The source of mirror {{ $labels.mirror }} has deleted records that a group had not read, or records of a compacted topic. Unless the mirror has salvage=false, Kagami has saved them in a file, which is on one node only."
+          summary: "The source of mirror {{ $labels.mirror }} has deleted records that a group had not read, or records of a compacted topic. Unless the mirror has salvage=false, Kagami keeps them."
           remedy: "List the topics with `kagami mirrors kept -- {{ $labels.mirror }}`. If that was a mistake, run `kagami mirrors undo --topics=TOPIC -- {{ $labels.mirror }}`. If it was intended, run `kagami mirrors accept --topics=TOPIC -- {{ $labels.mirror }}`, or wait until kept.retention.ms has passed, if it is set. If nothing was saved, find the topic with `kagami ledger --mirror={{ $labels.mirror }}`, and end the alert with `kagami ledger --mirror={{ $labels.mirror }} --topics=TOPIC --acknowledge`."
 
       - alert: KagamiMirrorRetentionGap

@@ -129,7 +129,7 @@ public final class Shell implements Callable<Integer> {
                         .addSubcommand(new StorageScrubCommand(screen, clusters)))
                 .addSubcommand(
                         new CommandLine(new BucketCommand()).addSubcommand(new TakeOverCommand(screen, clusters)))
-                .addSubcommand(new CommandLine(new SalvageCommand(screen))
+                .addSubcommand(new CommandLine(new SalvageCommand(screen, clusters))
                         .addSubcommand(new SalvageProduceCommand(screen, clusters)))
                 .addSubcommand(new DemoCommand(screen))
                 .addSubcommand(new ShellCommand(screen, clusters, Shell::commandLine))

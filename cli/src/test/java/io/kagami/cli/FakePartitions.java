@@ -1,6 +1,8 @@
 package io.kagami.cli;
 
+import io.kagami.protocol.MirrorMessages.Body;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerResponse;
+import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.PrivateMessage;
 import io.kagami.protocol.client.ClusterClient;
 import io.kagami.protocol.client.ClusterMetadata;
@@ -25,6 +27,7 @@ import java.util.NavigableMap;
 import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.DescribeProducersRequestData;
 import org.apache.kafka.common.message.DescribeProducersResponseData;
@@ -81,6 +84,9 @@ public final class FakePartitions implements ClusterClient {
 
     public final List<FetchResponseData.AbortedTransaction> aborted = new ArrayList<>();
 
+    /** Responds to all private requests, unless it is null. */
+    public BiFunction<PrivateApi, Body, Body> privateApis;
+
     public FakePartitions(int partitions) {
         this.partitions = partitions;
     }
@@ -112,6 +118,9 @@ public final class FakePartitions implements ClusterClient {
         PartitionProduceData data = topic.partitionData().get(0);
         PartitionProduceResponse answer = new PartitionProduceResponse().setIndex(data.index());
         Object now = next.poll();
+        if (now instanceof Runnable meanwhile) {
+            meanwhile.run();
+        }
         if (now == Next.REFUSE_CONNECTION) {
             return CompletableFuture.failedFuture(new ConnectionClosed("connection refused", null));
         }
@@ -224,7 +233,10 @@ public final class FakePartitions implements ClusterClient {
 
     @Override
     public CompletableFuture<Reply> sendToAny(ApiMessage request) {
-        if (request instanceof PrivateMessage call) {
+        if (request instanceof PrivateMessage call && privateApis != null) {
+            return CompletableFuture.completedFuture(
+                    new Answer(PrivateMessages.response(call.api(), privateApis.apply(call.api(), call.body()))));
+        } else if (request instanceof PrivateMessage call) {
             return receipts == null
                     ? CompletableFuture.failedFuture(
                             new UnsupportedApi(call.api().toString()))

@@ -233,12 +233,10 @@ record Step(
     /** One truncation of each topic, in the mirror {@code back}. */
     static void ledger(FakeCluster cluster, List<String> topics) {
         List<String> entries = topics.stream()
-                .map(topic ->
-                        """
+                .map(topic -> """
                         {"timeMs":%d,"mirror":"back","topic":"%s","partition":0,"kind":"FAILBACK_CUT","firstOffset":5000,"lastOffset":5039,
                          "action":"truncated to the last offset in common with the source, to resume mirroring",
-                         "salvaged":{"broker":1,"path":"data/salvage/%s-0/q3Zk1cT0Rm2xW8yHf5LbNg-5000-5040.batches"}}"""
-                                .formatted(Scenario.STOPPED_AT_MS, topic, topic))
+                         "salvaged":{"broker":-1,"path":"kept-3f9c01ab27de-5000-5040"}}""".formatted(Scenario.STOPPED_AT_MS, topic))
                 .toList();
         cluster.answers.put(
                 PrivateApi.READ_MIRROR_LEDGER,

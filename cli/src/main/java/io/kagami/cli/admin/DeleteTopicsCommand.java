@@ -226,7 +226,7 @@ final class DeleteTopicsCommand extends AdminCommand {
             if (deletion.mirror() != null) {
                 String topic = deletion.topic().name();
                 to.fit("Topic " + topic + " was mirrored by " + Printable.of(deletion.mirror())
-                                + ", and may have the only copy of records that the source lacks. Its salvage files stay. To remove them too, run `"
+                                + ", and may have the only copy of records that the source lacks. Its kept ranges stay. To remove them too, run `"
                                 + accept(deletion.mirror(), topic) + "`.")
                         .forEach(to.out()::println);
             }

@@ -71,6 +71,16 @@ public final class ConnectionOptions {
         }
     }
 
+    /** Connects to a second cluster. It gets only the credentials of its own file, which may be null. */
+    public Wire connectOther(Clusters clusters, String option, List<String> servers, Path file, Duration patience) {
+        ClientOptions options = options(patience, new Resolved(servers, option, read(file)));
+        try {
+            return new Wire(clusters.client(options), options, option);
+        } catch (IllegalArgumentException e) {
+            throw new ParameterException(spec.commandLine(), option + ": " + e.getMessage(), e);
+        }
+    }
+
     /** Validates the options and returns the connection that the commands of {@code kagami shell} share. */
     public ShellConnection share(Clusters clusters) {
         try {
@@ -178,7 +188,10 @@ public final class ConnectionOptions {
     }
 
     private ClientOptions options(Duration patience, Clusters clusters) {
-        Resolved connection = resolved(clusters);
+        return options(patience, resolved(clusters));
+    }
+
+    private static ClientOptions options(Duration patience, Resolved connection) {
         Map<String, String> values = connection.config().values();
         long requestTimeoutMs = Long.parseLong(
                 values.getOrDefault(ClientConfig.REQUEST_TIMEOUT, String.valueOf(REQUEST_TIMEOUT.toMillis())));

@@ -31,7 +31,7 @@ import picocli.CommandLine.Spec;
         sortOptions = false,
         abbreviateSynopsis = true,
         description = "Show the loss ledger: offset ranges that were truncated or could"
-                + " not be mirrored, their salvage files, and the unclean elections and recoveries of this cluster.",
+                + " not be mirrored, where they are kept, and the unclean elections and recoveries of this cluster.",
         footer = {
             "  kagami ledger --mirror prod",
             "  kagami ledger --mirror prod --acknowledge",

@@ -48,7 +48,7 @@ public final class LedgerRows {
                     Numbers.plain(entry.bytes()),
                     text(entry.action()) + (listed.isAcknowledged() ? " (acknowledged)" : ""),
                     salvaged == null ? "-" : salvaged.path(),
-                    salvaged == null ? "-" : salvaged.broker());
+                    salvaged == null || salvaged.keptId().isPresent() ? "-" : salvaged.broker());
         }
         return table;
     }

@@ -87,11 +87,11 @@ record LedgerSummary(Screen screen, String mirror) {
         String first = LedgerRows.time(times.getMin());
         String last = LedgerRows.time(times.getMax());
         answer.fact("Recorded", first.equals(last) ? first : first + " to " + last);
-        long files = entries.stream()
+        long saved = entries.stream()
                 .filter(entry -> LedgerView.salvaged(entry).isPresent())
                 .count();
-        if (files > 0) {
-            answer.fact("Salvaged", Numbers.of(files, "file"));
+        if (saved > 0) {
+            answer.fact("Kept", "the records of " + count((int) saved, ""));
         }
     }
 

@@ -42,7 +42,9 @@ final class LedgerView {
 
     static Optional<String> salvaged(ListedEntry entry) {
         return Optional.ofNullable(entry.value().salvaged())
-                .map(file -> "Salvaged on broker " + file.broker() + ": " + file.path());
+                .map(place -> place.keptId()
+                        .map(id -> "Kept as " + id)
+                        .orElseGet(() -> "Saved in a file on node " + place.broker() + ": " + place.path()));
     }
 
     static String offsets(ListedEntry entry) {

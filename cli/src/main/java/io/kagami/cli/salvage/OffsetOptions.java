@@ -5,18 +5,18 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** Selects a range of the offsets in a salvage file. */
+/** Selects a range of the offsets in a kept range or a salvage file. */
 final class OffsetOptions {
     @Option(
             names = "--from-offset",
             paramLabel = "OFFSET",
-            description = "The first offset to use. Requires a single FILE.")
+            description = "The first offset to use. Requires a single ID or FILE.")
     private long fromOffset;
 
     @Option(
             names = "--to-offset",
             paramLabel = "OFFSET",
-            description = "The offset after the last one to use. Requires a single FILE.")
+            description = "The offset after the last one to use. Requires a single ID or FILE.")
     private long toOffset = Long.MAX_VALUE;
 
     @Spec(Spec.Target.MIXEE)
@@ -25,7 +25,8 @@ final class OffsetOptions {
     void validate(int files) {
         if (files > 1 && isLimited()) {
             throw new ParameterException(
-                    spec.commandLine(), (fromOffset > 0 ? "--from-offset" : "--to-offset") + " requires a single file");
+                    spec.commandLine(),
+                    (fromOffset > 0 ? "--from-offset" : "--to-offset") + " requires a single ID or file");
         }
         if (toOffset <= fromOffset) {
             throw new ParameterException(

@@ -1,21 +1,12 @@
 package io.kagami.cli.salvage;
 
-import static java.nio.file.StandardOpenOption.CREATE;
-import static java.nio.file.StandardOpenOption.READ;
-import static java.nio.file.StandardOpenOption.WRITE;
-
-import io.kagami.cli.file.FileReason;
 import io.kagami.cli.wire.PartitionWriter.Position;
 import io.kagami.cli.wire.Refused;
 import io.kagami.protocol.records.RecordHeader;
 import io.kagami.protocol.records.RecordView;
-import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.DirectoryStream;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -25,8 +16,6 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.UUID;
-import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -34,7 +23,7 @@ import java.util.zip.CRC32C;
 
 /**
  * Remembers which salvaged records have been produced to one partition, so that a repeated command skips them. A record is identified by its
- * original offset and its checksum, because files can overlap, and can have different records at the same offset.
+ * original offset and its checksum, because ranges and files can overlap, and can have different records at the same offset.
  *
  * <p>Each write appends and flushes its header and its records before it is sent, and its outcome afterwards. All three end with a checksum. Only
  * the last write can lack its outcome. Not thread-safe.
@@ -44,7 +33,7 @@ final class ProduceJournal implements AutoCloseable {
     private static final int RECORD_BYTES = Long.BYTES + Integer.BYTES;
     private static final int CHECKSUM_BYTES = Integer.BYTES;
 
-    /** A record, with its offset in the salvage file. */
+    /** A record, with its original offset. */
     record Identity(long offset, int checksum) {}
 
     private record Write(Position position, int count, long firstOffset, long lastOffset, long recordsAt) {}
@@ -52,87 +41,52 @@ final class ProduceJournal implements AutoCloseable {
     /** The first {@code count} records of the write are in the partition. */
     private record Stored(Write write, int count) {}
 
-    private final Path file;
-    private final FileChannel channel;
+    /** Null if there is no journal to read. */
+    private final JournalBytes bytes;
+
     private final boolean writable;
     private final List<Stored> stored = new ArrayList<>();
+    private final List<ProduceJournal> earlier = new ArrayList<>();
     private final List<ProduceJournal> namesakes = new ArrayList<>();
     private Write pending;
     private long end;
 
-    private ProduceJournal(Path file, FileChannel channel, boolean writable) {
-        this.file = file;
-        this.channel = channel;
+    /** The caller must {@link #load} it. */
+    ProduceJournal(Journals journals, boolean writable) {
+        this(journals.own(writable).orElse(null), writable);
+    }
+
+    private ProduceJournal(JournalBytes bytes, boolean writable) {
+        this.bytes = bytes;
         this.writable = writable;
     }
 
-    /**
-     * The journal is hidden, so that DIRECTORY/* still names only salvage files. For a read-only directory, it is in the user's home.
-     *
-     * @param topic identifies the cluster and the topic
-     * @param partition the topic's name and the partition's number
-     */
-    static Path locate(Path directory, String topic, String partition, Path home) {
-        String target = topic + "/" + partition;
-        Path state = home.resolve(".local/state/kagami");
-        Path beside = directory.resolve(nameOf(partition) + "." + idOf(topic));
-        Path atHome = state.resolve(nameOf(directory.normalize() + "/" + partition) + "." + idOf(topic));
-        // Format version 9 had the first two names.
-        return Stream.of(
-                        directory.resolve(nameOf(target)),
-                        state.resolve(nameOf(directory.normalize() + "/" + target)),
-                        beside,
-                        atHome)
-                .filter(Files::exists)
-                .findFirst()
-                .orElse(Files.isWritable(directory) ? beside : atHome);
+    /** Finds how many of an interrupted write's records the partition has. */
+    interface Outcome {
+        /** @param timeLeft for how long another command may still send them */
+        int of(Position position, int count, Duration timeLeft);
     }
 
-    private static String nameOf(String key) {
-        return ".produced-" + idOf(key);
-    }
-
-    private static UUID idOf(String key) {
-        return UUID.nameUUIDFromBytes(key.getBytes(StandardCharsets.UTF_8));
-    }
-
-    /** The caller must {@link #load} the result. */
-    static ProduceJournal open(Path file, boolean writable) throws IOException {
-        if (writable && !Files.isDirectory(file.getParent())) {
-            Files.createDirectories(file.getParent());
+    /** Also skips what has reached the partition from one of the same name, in another cluster or in an earlier topic. */
+    void load(Journals journals, Outcome outcome, CopiedWrites partition) {
+        load(outcome);
+        journals.earlier().forEach(other -> earlier.add(new ProduceJournal(other, false)));
+        earlier.forEach(other -> other.load(outcome));
+        journals.namesakes().forEach(other -> namesakes.add(new ProduceJournal(other, false)));
+        for (ProduceJournal namesake : namesakes) {
+            namesake.load((position, count, timeLeft) -> count);
+            namesake.retainCopied(partition);
         }
-        return new ProduceJournal(
-                file, writable ? FileChannel.open(file, CREATE, READ, WRITE) : FileChannel.open(file), writable);
     }
 
-    /** Records nothing, and skips nothing. */
-    static ProduceJournal none(Path file) {
-        return new ProduceJournal(file, null, false);
-    }
-
-    /** @param outcome finds how many of an interrupted write's records the partition has */
-    void load(BiFunction<Position, Integer, Integer> outcome) {
-        if (channel == null) {
-            return;
-        }
-        try {
-            if (channel.tryLock(0, Long.MAX_VALUE, !writable) == null) {
-                throw new Refused(
-                        "Another command is producing these records, and has locked " + file + ". Wait until it ends.");
-            }
-            readWrites(channel.size());
-            if (writable) {
-                channel.truncate(end);
-            }
-        } catch (IOException e) {
-            throw failed(e);
-        }
+    private void load(Outcome outcome) {
+        readWrites(bytes == null ? 0 : bytes.size());
         if (pending != null) {
-            end(outcome.apply(pending.position(), pending.count()));
+            end(outcome.of(pending.position(), pending.count(), writable ? bytes.writeTimeLeft() : Duration.ZERO));
         }
     }
 
-    /** A write that the file has only in part was never sent. */
+    /** A write that the journal has only in part was never sent. */
     private void readWrites(long size) {
         while (pending == null && end + HEADER_BYTES + CHECKSUM_BYTES <= size) {
             ByteBuffer header = read(end, HEADER_BYTES);
@@ -153,28 +107,6 @@ final class ProduceJournal implements AutoCloseable {
                 stored.add(new Stored(write, read(end, Integer.BYTES).getInt()));
                 end += Integer.BYTES + CHECKSUM_BYTES;
             }
-        }
-    }
-
-    /** Also skips what has reached the partition from one of the same name, in another cluster or in an earlier topic. */
-    void addNamesakes(CopiedWrites partition) {
-        String name = file.getFileName().toString();
-        String prefix = name.substring(0, name.lastIndexOf('.') + 1);
-        if (prefix.length() == 1 || !Files.isDirectory(file.getParent())) {
-            return;
-        }
-        try (DirectoryStream<Path> files = Files.newDirectoryStream(
-                file.getParent(), other -> other.getFileName().toString().startsWith(prefix))) {
-            for (Path other : files) {
-                if (!other.equals(file)) {
-                    ProduceJournal namesake = open(other, false);
-                    namesakes.add(namesake);
-                    namesake.load((position, count) -> count);
-                    namesake.retainCopied(partition);
-                }
-            }
-        } catch (IOException e) {
-            throw failed(e);
         }
     }
 
@@ -203,7 +135,9 @@ final class ProduceJournal implements AutoCloseable {
 
     /** Tests whether a record had been produced before this call. The records must be tested in offset order, which bounds the memory. */
     Predicate<RecordView> produced() {
-        return namesakes.stream().map(ProduceJournal::produced).reduce(ownRecords(), Predicate::or);
+        return Stream.concat(earlier.stream(), namesakes.stream())
+                .map(ProduceJournal::produced)
+                .reduce(ownRecords(), Predicate::or);
     }
 
     private Predicate<RecordView> ownRecords() {
@@ -215,9 +149,10 @@ final class ProduceJournal implements AutoCloseable {
             while (!ahead.isEmpty() && ahead.peek().write().firstOffset() <= record.offset()) {
                 Stored next = ahead.remove();
                 if (next.write().lastOffset() >= record.offset()) {
-                    identities(next).forEach(each -> checksums
-                            .computeIfAbsent(each.offset(), offset -> new HashSet<>())
-                            .add(each.checksum()));
+                    identities(next)
+                            .forEach(each -> checksums
+                                    .computeIfAbsent(each.offset(), offset -> new HashSet<>())
+                                    .add(each.checksum()));
                 }
             }
             checksums.headMap(record.offset()).clear();
@@ -228,7 +163,10 @@ final class ProduceJournal implements AutoCloseable {
 
     /** The producer IDs of the earlier writes. */
     Set<Long> producers() {
-        return stored.stream().map(each -> each.write().position().producerId()).collect(Collectors.toSet());
+        return Stream.concat(Stream.of(this), earlier.stream())
+                .flatMap(journal -> journal.stored.stream())
+                .map(each -> each.write().position().producerId())
+                .collect(Collectors.toSet());
     }
 
     /** Must precede the write of these records. */
@@ -269,29 +207,16 @@ final class ProduceJournal implements AutoCloseable {
                 .put(filled.flip())
                 .putInt(checksum(filled.rewind()))
                 .flip();
-        try {
-            while (block.hasRemaining()) {
-                end += channel.write(block, end);
-            }
-            if (flush) {
-                channel.force(true);
-            }
-        } catch (IOException e) {
-            throw failed(e);
-        }
+        bytes.write(end, block, flush);
+        end += block.capacity();
     }
 
-    private ByteBuffer read(long at, int bytes) {
-        try {
-            ByteBuffer block = SalvagedBatches.bytes(channel, at, bytes + CHECKSUM_BYTES);
-            if (block.getInt(bytes) != checksum(block.slice(0, bytes))) {
-                throw new Refused("The journal " + file + " is corrupt at byte " + at
-                        + ". Check which records the topic has, move the journal away, and resume with --from-offset.");
-            }
-            return block;
-        } catch (IOException e) {
-            throw failed(e);
+    private ByteBuffer read(long at, int size) {
+        ByteBuffer block = bytes.read(at, size + CHECKSUM_BYTES);
+        if (block.getInt(size) != checksum(block.slice(0, size))) {
+            throw new Refused("The journal " + bytes + " is corrupt at byte " + at + ". " + bytes.remedy());
         }
+        return block;
     }
 
     private static int checksum(ByteBuffer bytes) {
@@ -319,22 +244,12 @@ final class ProduceJournal implements AutoCloseable {
         }
     }
 
-    private Refused failed(IOException e) {
-        return new Refused(
-                "Cannot use the journal " + file + ": " + FileReason.of(e)
-                        + ". Repeat the command when that is resolved.",
-                e);
-    }
-
     @Override
     public void close() {
+        earlier.forEach(ProduceJournal::close);
         namesakes.forEach(ProduceJournal::close);
-        try {
-            if (channel != null) {
-                channel.close();
-            }
-        } catch (IOException e) {
-            throw failed(e);
+        if (bytes != null) {
+            bytes.close();
         }
     }
 }

@@ -33,13 +33,13 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code kagami mirrors salvage}: saves the records that only the source of a stopped topic has, and says where the files are. */
+/** {@code kagami mirrors salvage}: saves the records that only the source of a stopped topic has, and says how to append them. */
 @Command(
         name = "salvage",
         customSynopsis = "kagami mirrors salvage NAME --topics=TOPICS [OPTIONS]",
         description = {
             "Save the records that only a stopped topic's source has.",
-            "With --append, it adds them to the topics on Kagami. Otherwise it writes files, and changes no topic. A repeat takes only what is new."
+            "With --append, it adds them to the topics on Kagami. Otherwise it only keeps them. A repeat takes only what is new."
         },
         footer = {"  kagami mirrors salvage prod --topics all --append"})
 public final class SalvageAction extends MirrorAction {
@@ -88,7 +88,7 @@ public final class SalvageAction extends MirrorAction {
         selection.requireTopics();
         require(append || (transactions == null && !dryRun), "--transactions and --dry-run need --append");
         require(append || !force, "--force needs --append");
-        return append ? append() : writeFiles();
+        return append ? append() : save();
     }
 
     private int append() {
@@ -180,18 +180,18 @@ public final class SalvageAction extends MirrorAction {
         return response;
     }
 
-    private int writeFiles() {
-        TailFiles files = new TailFiles();
+    private int save() {
+        SavedTails tails;
         String clusterId;
         try (Wire wire = connect(REQUEST_TIME)) {
             saveAll(wire, List.of());
             clusterId = wire.metadata(List.of()).clusterId();
-            // The ledger also has the files of interrupted commands and of failed pushes.
+            tails = new SavedTails(new ImportedFiles(wire)::idOf);
+            // The ledger also has the entries of interrupted commands and of failed pushes.
             new Ledger(wire, screen::printError).entries(mirror, saved::containsKey, entry -> {
                 TopicResult result = results.get(entry.value().topic());
-                files.add(
+                tails.add(
                         entry,
-                        value(result, "stopId").orElse(-1L),
                         value(result, "firstMark").orElseThrow(),
                         value(result, "endMark").orElseThrow());
             });
@@ -204,15 +204,15 @@ public final class SalvageAction extends MirrorAction {
                     .resultJson(new MirrorResponse((short) 0, null, totals, List.of()), ok);
             map.put("clusterId", clusterId);
             map.put("records", records());
-            map.put("files", files.json());
+            map.put("files", tails.json());
             printJson(map);
         } else {
-            printFiles(files, clusterId);
+            printTails(tails, clusterId);
         }
         TopicNotes notes = new TopicNotes();
         notes.addAll(
                 results.values().stream()
-                        .filter(result -> result.errorCode() != 0 || files.has(result.topic()))
+                        .filter(result -> result.errorCode() != 0 || tails.has(result.topic()))
                         .sorted(Comparator.comparing(result -> result.errorCode() == 0))
                         .toList(),
                 (result, context) -> result.causes().isEmpty()
@@ -276,7 +276,7 @@ public final class SalvageAction extends MirrorAction {
         return withCauses(last, causes);
     }
 
-    private void printFiles(TailFiles files, String clusterId) {
+    private void printTails(SavedTails tails, String clusterId) {
         print(screen.fit(
                 saved.isEmpty()
                         ? "No stopped topic of mirror " + mirror + " was compared with the source."
@@ -284,8 +284,8 @@ public final class SalvageAction extends MirrorAction {
                                 + Numbers.of(saved.size(), "stopped topic") + "."));
         Predicate<String> recomputed =
                 topic -> results.get(topic).causes().stream().anyMatch(cause -> cause.is(StatusCode.TAIL_RECOMPUTED));
-        List<String> commands = files.commands(this::suggest, clusterId, recomputed);
-        if (results.keySet().stream().filter(files::has).anyMatch(recomputed)) {
+        List<String> commands = tails.commands(this::suggest, clusterId, recomputed);
+        if (results.keySet().stream().filter(tails::has).anyMatch(recomputed)) {
             print(screen.fit("Note: " + StatusCode.TAIL_RECOMPUTED.of().text() + "."));
         }
         if (!commands.isEmpty()) {
@@ -293,6 +293,12 @@ public final class SalvageAction extends MirrorAction {
                     screen.fit(
                             "To append the saved records, run these commands in this order. They skip what they have already written."));
             print(commands);
+        }
+        if (!tails.files().isEmpty()) {
+            print(screen.fit(
+                    "No kept range that you may read has the records of these files. A file becomes one within minutes, once all nodes"
+                            + " are upgraded. Repeat this command then, to get the commands for their topics."));
+            print(tails.files());
         }
     }
 }

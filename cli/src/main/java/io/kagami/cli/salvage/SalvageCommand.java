@@ -1,11 +1,15 @@
 package io.kagami.cli.salvage;
 
+import io.kagami.cli.connection.Clusters;
+import io.kagami.cli.connection.ConnectionOptions;
 import io.kagami.cli.file.FileReason;
 import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.Table;
 import io.kagami.cli.wire.Refused;
+import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.records.KeptId;
 import io.kagami.protocol.records.MalformedRecords;
 import io.kagami.protocol.records.PinnedRange;
 import io.kagami.protocol.records.RecordView;
@@ -20,59 +24,85 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.LongPredicate;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code kagami salvage}: looks into the files with batches that were copied before they were cut from a log. It needs no broker. */
+/** {@code kagami salvage}: looks into kept ranges, and into salvage files, for which it needs no broker. */
 @Command(
         name = "salvage",
         mixinStandardHelpOptions = true,
-        description = "List, read and produce the records that are saved in salvage files.",
-        footer = {
-            "  kagami salvage list --dir data",
-            "  kagami salvage produce data/salvage/orders-0/FILE --topic recovered --yes"
+        description = "List, read and produce the records of kept ranges and salvage files.",
+        footer = {"  kagami salvage list", "  kagami salvage produce kept-3f9c01ab27de-500-540 --topic recovered --yes"
         })
 public final class SalvageCommand {
     private static final int INFLATED_BYTES_MAX = 256 << 20;
 
     private final Screen screen;
 
-    public SalvageCommand(Screen screen) {
+    private final Clusters clusters;
+
+    public SalvageCommand(Screen screen, Clusters clusters) {
         this.screen = screen;
+        this.clusters = clusters;
     }
 
     @Command(
             name = "list",
             mixinStandardHelpOptions = true,
-            description = "List salvage files. Exits 1 if one is corrupt.",
-            footer = {"  kagami salvage list --dir data"})
+            description = "List the cluster's kept ranges, or with --dir salvage files. Exits 1 if one is corrupt.",
+            footer = {"  kagami salvage list --topic orders", "  kagami salvage list --dir data"})
     int list(
+            @Option(names = "--topic", paramLabel = "NAME", description = "List only what came from this topic.")
+                    String topic,
             @Option(
                             names = "--dir",
-                            required = true,
                             paramLabel = "DIR",
                             description = "The broker's log directory, or its salvage subdirectory.")
                     Path dir,
-            @Option(names = "--json", description = "Print JSON.") boolean json) {
+            @Option(names = "--json", description = "Print JSON.") boolean json,
+            @Mixin ConnectionOptions connection) {
+        Predicate<String> topics = name -> topic == null || topic.equals(name);
+        if (dir != null) {
+            return listFiles(dir, topics, json);
+        }
+        try (Wire wire = connection.connect(clusters)) {
+            new RangeList(new KeptRanges(wire)
+                            .all().stream()
+                                    .filter(range -> topics.test(range.topic()))
+                                    .toList())
+                    .print(screen, json);
+        }
+        return ExitCode.DONE;
+    }
+
+    private int listFiles(Path dir, Predicate<String> topics, boolean json) {
         Path salvage = Files.isDirectory(dir.resolve("salvage")) ? dir.resolve("salvage") : dir;
-        List<Summary> summaries = files(salvage).stream().map(this::summarize).toList();
+        List<Summary> summaries = files(salvage).stream()
+                .map(this::summarize)
+                .filter(summary -> topics.test(summary.topic()))
+                .toList();
         if (json) {
             screen.out()
                     .println(Json.write(summaries.stream().map(Summary::json).toList()));
         } else if (summaries.isEmpty()) {
-            screen.err().println("No salvage files in " + salvage + ".");
+            screen.err()
+                    .println("No salvage files in " + salvage
+                            + ". Without --dir, this command lists the cluster's kept ranges.");
         } else {
             Table table = new Table("TOPIC", "PARTITION", "FIRST", "LAST", "BATCHES", "BYTES", "WHOLE", "FILE");
             summaries.forEach(summary -> summary.addTo(table));
             table.lines().forEach(screen.out()::println);
             for (Summary summary : summaries) {
-                summary.pinned().ifPresent(range -> screen.out()
-                        .println("The pin " + range.pin() + " keeps offsets " + range.fromOffset() + " to "
-                                + (range.toOffset() - 1) + " of " + summary.file()
-                                + " in the bucket. They were not checked."));
+                summary.pinned()
+                        .ifPresent(range -> screen.out()
+                                .println("The pin " + range.pin() + " keeps offsets " + range.fromOffset() + " to "
+                                        + (range.toOffset() - 1) + " of " + summary.file()
+                                        + " in the bucket. They were not checked."));
             }
         }
         return summaries.stream().allMatch(Summary::whole) ? ExitCode.DONE : ExitCode.FAILED;
@@ -168,30 +198,48 @@ public final class SalvageCommand {
     @Command(
             name = "read",
             mixinStandardHelpOptions = true,
-            description = "Print the records of a salvage file, except control records.",
-            footer = {"  kagami salvage read data/salvage/orders-0/FILE --json"})
+            description = "Print the records of a kept range or a salvage file, except control records.",
+            footer = {"  kagami salvage read kept-3f9c01ab27de-500-540 --json"})
     int read(
-            @Parameters(paramLabel = "FILE", description = "A file shown by 'kagami salvage list'.") Path file,
+            @Parameters(paramLabel = "ID|FILE", description = "As shown by 'kagami salvage list'.") Path file,
             @Mixin OffsetOptions range,
             @Option(names = "--base64", description = "Print keys, values and header values in base64.") boolean base64,
             @Option(names = SalvageReader.OPTION, paramLabel = "FILE", description = SalvageReader.OPTION_HELP)
                     Path serverFile,
-            @Option(names = "--json", description = "Print one JSON object per record.") boolean json) {
+            @Option(names = "--json", description = "Print one JSON object per record.") boolean json,
+            @Mixin ConnectionOptions connection) {
         range.validate(1);
-        new SalvageReader(serverFile, screen).read(file, batch -> {
+        KeptId id = KeptId.parse(file.toString()).orElse(null);
+        if (id == null) {
+            ImportedFiles.requirePresent(file, () -> connection.connect(clusters));
+            print(new FileBatches(new SalvageReader(serverFile, screen), file), range, range::includes, base64, json);
+            return ExitCode.DONE;
+        }
+        try (Wire wire = connection.connect(clusters, KeptRanges.REQUEST_TIME)) {
+            print(
+                    new KeptRanges(wire).open(List.of(id), screen::printError).getFirst(),
+                    range,
+                    offset -> range.includes(offset) && id.fromOffset() <= offset && offset < id.toOffset(),
+                    base64,
+                    json);
+        }
+        return ExitCode.DONE;
+    }
+
+    private void print(SavedBatches source, OffsetOptions range, LongPredicate offsets, boolean base64, boolean json) {
+        source.read(range, batch -> {
             if (!batch.control()) {
                 try {
                     batch.forEach(INFLATED_BYTES_MAX, each -> {
-                        if (range.includes(each.offset())) {
+                        if (offsets.test(each.offset())) {
                             print(each, base64, json);
                         }
                     });
                 } catch (MalformedRecords e) {
-                    throw new Refused(file + " is corrupt: " + e.getMessage(), e);
+                    throw new Refused(source + " is corrupt: " + e.getMessage(), e);
                 }
             }
         });
-        return ExitCode.DONE;
     }
 
     private void print(RecordView each, boolean base64, boolean json) {
@@ -220,10 +268,11 @@ public final class SalvageCommand {
                 .append(field(shown.get("key")))
                 .append('\t')
                 .append(field(shown.get("value")));
-        each.headers().forEach(header -> line.append('\t')
-                .append(escaped(header.key()))
-                .append('=')
-                .append(field(text(header.value(), base64))));
+        each.headers()
+                .forEach(header -> line.append('\t')
+                        .append(escaped(header.key()))
+                        .append('=')
+                        .append(field(text(header.value(), base64))));
         screen.out().println(line);
     }
 

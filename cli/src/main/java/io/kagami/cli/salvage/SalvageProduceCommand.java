@@ -2,7 +2,6 @@ package io.kagami.cli.salvage;
 
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.connection.ConnectionOptions;
-import io.kagami.cli.file.FileReason;
 import io.kagami.cli.salvage.MissingRecords.Skip;
 import io.kagami.cli.view.Bar;
 import io.kagami.cli.view.ExitCode;
@@ -17,22 +16,21 @@ import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.records.Codec;
+import io.kagami.protocol.records.KeptId;
 import io.kagami.protocol.records.RecordHeader;
 import io.kagami.protocol.records.RecordView;
-import java.io.IOException;
+import io.kagami.protocol.status.ListedRange;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -46,20 +44,21 @@ import picocli.CommandLine.Spec;
         name = "produce",
         mixinStandardHelpOptions = true,
         sortOptions = false,
-        customSynopsis = "kagami salvage produce FILE... --topic=NAME [OPTIONS]",
+        customSynopsis = "kagami salvage produce ID|FILE... --topic=NAME [OPTIONS]",
         description = {
-            "Produce the records of salvage files to a topic on any Kafka cluster.",
+            "Produce kept records to a topic on any Kafka cluster.",
             "Keys, values, headers and timestamps are preserved. Control records and "
                     + "records of aborted or open transactions are skipped, as are those that the topic has at their original offsets, or from an earlier run."
         },
         footer = {
             "  # Preview, then produce",
-            "  kagami salvage produce data/salvage/orders-0/FILE --topic recovered",
-            "  kagami salvage produce data/salvage/orders-0/FILE --topic recovered --yes"
+            "  kagami salvage produce kept-3f9c01ab27de-500-540 --topic recovered",
+            "  kagami salvage produce kept-3f9c01ab27de-500-540 --topic recovered --yes"
         })
 public final class SalvageProduceCommand implements Callable<Integer> {
     static final String TRANSACTIONS = "--transactions";
     static final String CLUSTER_ID = "--cluster-id";
+    private static final String KEPT_ON = "--kept-on";
 
     /** What becomes of the records of committed transactions. */
     enum Transactions {
@@ -78,18 +77,14 @@ public final class SalvageProduceCommand implements Callable<Integer> {
 
     private static final int BATCH_RECORDS_MAX = 10_000;
     private static final int BAR_WIDTH = 30;
-    private static final Pattern LOG_NAME = Pattern.compile("(?:(.*)-)?(\\d{1,9})");
 
-    @Parameters(paramLabel = "FILE", arity = "1..*", description = "Salvage files, produced in the given order.")
-    private List<Path> files;
+    @Parameters(paramLabel = "ID|FILE", arity = "1..*", description = "Kept ranges or salvage files, in this order.")
+    private List<Path> arguments;
 
     @Option(names = "--topic", required = true, paramLabel = "NAME", description = "An existing topic to produce to.")
     private String topic;
 
-    @Option(
-            names = "--partition",
-            paramLabel = "N",
-            description = "Target partition (default: the original partition, taken from the file's directory name).")
+    @Option(names = "--partition", paramLabel = "N", description = "Target partition (default: the original one).")
     private Integer partition;
 
     @Mixin
@@ -111,13 +106,23 @@ public final class SalvageProduceCommand implements Callable<Integer> {
     @Option(names = CLUSTER_ID, paramLabel = "ID", description = "Refuse to produce to any other cluster.")
     private String clusterId;
 
+    @Option(
+            names = KEPT_ON,
+            paramLabel = "HOST:PORT",
+            split = ",",
+            description = "The cluster that keeps the ranges, if it is another one.")
+    private List<String> keptOn;
+
+    @Option(names = KEPT_ON + "-config", paramLabel = "FILE", description = "Client properties for that cluster.")
+    private Path keptOnConfig;
+
     @Option(names = SalvageReader.OPTION, paramLabel = "FILE", description = SalvageReader.OPTION_HELP)
     private Path serverFile;
 
     @Option(names = "--yes", description = "Produce the records (default: dry run).")
     private boolean yes;
 
-    @Option(names = "--json", description = "Print JSON, one object per file.")
+    @Option(names = "--json", description = "Print JSON, one object per ID or file.")
     private boolean json;
 
     @Mixin
@@ -130,6 +135,9 @@ public final class SalvageProduceCommand implements Callable<Integer> {
     private final Clusters clusters;
     private SchemaConflicts conflicts;
 
+    /** By the topic and the partition that the ranges came from. */
+    private Map<List<?>, Journals> rangeJournals;
+
     public SalvageProduceCommand(Screen screen, Clusters clusters) {
         this.screen = screen;
         this.clusters = clusters;
@@ -139,14 +147,43 @@ public final class SalvageProduceCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        range.validate(files.size());
+        range.validate(arguments.size());
         conflicts = new SchemaConflicts();
-        List<Job> jobs = new ArrayList<>();
-        for (Path file : files) {
-            jobs.add(new Job(
-                    SalvagedRecords.of(new SalvageReader(serverFile, screen), file, range),
-                    partition == null ? partitionOf(file) : partition));
+        rangeJournals = new HashMap<>();
+        List<KeptId> ids = arguments.stream()
+                .flatMap(each -> KeptId.parse(each.toString()).stream())
+                .toList();
+        // Their journals are in different places, so neither would know the other's records.
+        require(ids.isEmpty() || ids.size() == arguments.size(), "Give either IDs or files, not both");
+        require(keptOn != null || keptOnConfig == null, KEPT_ON + "-config needs " + KEPT_ON);
+        if (ids.isEmpty()) {
+            arguments.forEach(file -> ImportedFiles.requirePresent(file, this::connectToKeeper));
+            return produce(arguments.stream()
+                    .map(file -> new FileBatches(new SalvageReader(serverFile, screen), file))
+                    .toList());
         }
+        try (Wire keeper = connectToKeeper()) {
+            return produce(new KeptRanges(keeper).open(ids, screen::printError));
+        }
+    }
+
+    private void require(boolean condition, String otherwise) {
+        if (!condition) {
+            throw new ParameterException(spec.commandLine(), otherwise);
+        }
+    }
+
+    private Wire connectToKeeper() {
+        return keptOn == null
+                ? connection.connect(clusters, KeptRanges.REQUEST_TIME)
+                : connection.connectOther(clusters, KEPT_ON, keptOn, keptOnConfig, KeptRanges.REQUEST_TIME);
+    }
+
+    private int produce(List<? extends SavedBatches> sources) {
+        List<Job> jobs = sources.stream()
+                .map(source ->
+                        new Job(SalvagedRecords.of(source, range), partition == null ? partitionOf(source) : partition))
+                .toList();
         try (Wire wire = connection.connect(clusters)) {
             ClusterMetadata metadata = wire.metadata(List.of(topic));
             if (clusterId != null && !clusterId.equals(metadata.clusterId())) {
@@ -222,19 +259,22 @@ public final class SalvageProduceCommand implements Callable<Integer> {
         }
     }
 
-    /** Matches the topic and the partition in the name of the file's directory. */
-    private static Matcher logOf(Path file) {
-        return LOG_NAME.matcher(String.valueOf(file.toAbsolutePath().getParent().getFileName()));
+    private int partitionOf(SavedBatches source) {
+        require(
+                source.partition().isPresent(),
+                "Cannot derive the partition from the directory of " + source + ": specify --partition N");
+        return source.partition().orElseThrow();
     }
 
-    private int partitionOf(Path file) {
-        Matcher log = logOf(file);
-        if (!log.matches()) {
-            throw new ParameterException(
-                    spec.commandLine(),
-                    "Cannot derive the partition from the directory of " + file + ": specify --partition N");
-        }
-        return Integer.parseInt(log.group(2));
+    private Journals journalsOf(SavedBatches source, JournalNames names) {
+        Path home = Path.of(System.getProperty("user.home"));
+        return switch (source) {
+            case FileBatches file -> new FileJournals(file.file(), names, home, screen::printError);
+            case RangeBatches(KeptRanges keeper, ListedRange kept, KeptId _) ->
+                rangeJournals.computeIfAbsent(
+                        List.of(kept.topic(), kept.partition()),
+                        origin -> new RangeJournals(keeper.wire(), kept, topic, names, home, screen::printError));
+        };
     }
 
     private void check(Wire wire, ClusterMetadata.Topic known, List<Job> jobs) {
@@ -246,7 +286,7 @@ public final class SalvageProduceCommand implements Callable<Integer> {
         for (Job job : jobs) {
             if (job.partition() < 0 || job.partition() >= count) {
                 throw new Refused("Topic " + topic + " has " + Numbers.of(count, "partition") + " at " + wire.address()
-                        + ", so " + job.records().file() + " cannot be produced to partition " + job.partition()
+                        + ", so " + job.records().source() + " cannot be produced to partition " + job.partition()
                         + ": choose one with --partition");
             }
         }
@@ -255,7 +295,7 @@ public final class SalvageProduceCommand implements Callable<Integer> {
     private void tell(Job job) {
         SalvagedRecords records = job.records();
         StringBuilder text = new StringBuilder()
-                .append(records.file())
+                .append(records.source())
                 .append(": ")
                 .append(Numbers.of(records.count(), "record"))
                 .append(" for ")
@@ -298,14 +338,14 @@ public final class SalvageProduceCommand implements Callable<Integer> {
         }
     }
 
-    /** One file on its way. */
+    /** One range or file on its way. */
     private final class Writing {
         private final Job job;
         private final PartitionWriter writer;
         private final LeaderReader reader;
-        private final Path journalFile;
+        private final Journals journals;
 
-        /** False if the file is from another topic, as when it is produced for a review. */
+        /** False if the records are from another topic, as when they are produced for a review. */
         private final boolean toOrigin;
 
         private final LivePanel panel = new LivePanel(screen);
@@ -328,37 +368,29 @@ public final class SalvageProduceCommand implements Callable<Integer> {
                             .orElseThrow(),
                     screen::printError);
 
-            Path file = job.records().file().toAbsolutePath();
-            this.journalFile = ProduceJournal.locate(
-                    file.getParent(),
-                    metadata.clusterId() + "/" + known.topicId(),
-                    writer.toString(),
-                    Path.of(System.getProperty("user.home")));
-            Matcher log = logOf(file);
-            this.toOrigin = !log.matches()
-                    || log.group(1) == null
-                    || log.group(1).equals(topic)
-                    || file.getFileName().toString().startsWith(known.topicId() + "-");
+            this.journals = journalsOf(
+                    job.records().source(),
+                    new JournalNames(metadata.clusterId() + "/" + known.topicId(), writer.toString()));
+            this.toOrigin = job.records().source().isFrom(known);
         }
 
         private MissingRecords select(ProduceJournal journal) {
-            journal.load(this::outcomeOf);
-            journal.addNamesakes(new CopiedWrites(reader));
+            journal.load(journals, this::outcomeOf, new CopiedWrites(reader));
             return new MissingRecords(
                     journal.produced(),
                     toOrigin
                             ? new PresentRecords(reader, journal.producers(), screen::printError)::contains
                             : record -> false,
                     transactions == Transactions.SKIP,
-                    record -> conflicts.contains(job.records().file(), record));
+                    record -> conflicts.contains(job.records().source(), record));
         }
 
         void findConflicts() {
-            try (ProduceJournal journal = openJournal(false)) {
+            try (ProduceJournal journal = new ProduceJournal(journals, false)) {
                 MissingRecords selected = select(journal);
                 job.records().forEach((from, record) -> {
                     if (selected.test(from, record)) {
-                        conflicts.check(job.partition(), reader, job.records().file(), record);
+                        conflicts.check(job.partition(), reader, job.records().source(), record);
                     }
                 });
             }
@@ -367,7 +399,7 @@ public final class SalvageProduceCommand implements Callable<Integer> {
         long countMissing(Recomputation recomputation) {
             long startOffset = reader.startOffset();
             long[] count = new long[1];
-            try (ProduceJournal journal = openJournal(false)) {
+            try (ProduceJournal journal = new ProduceJournal(journals, false)) {
                 MissingRecords selected = select(journal);
                 job.records().forEach((from, record) -> {
                     if (recomputation.concerns(from, startOffset) && selected.test(from, record)) {
@@ -386,13 +418,15 @@ public final class SalvageProduceCommand implements Callable<Integer> {
 
         void run() {
             if (job.records().isBackup()) {
-                screen.printError(
-                        "Warning: skipped " + job.records().file()
-                                + ", which is a second copy of records that an earlier command has saved."
-                                + " Produce the ledger's TAIL_SALVAGED and TARGET_SALVAGED files instead. If one was lost before that, give this file its name.");
+                screen.printError("Warning: skipped " + job.records().source()
+                        + ", which is a second copy of records that an earlier command has saved."
+                        + " Produce what the ledger's TAIL_SALVAGED and TARGET_SALVAGED entries name instead."
+                        + (job.records().source() instanceof FileBatches
+                                ? " If one of their files was lost before that, give this file its name."
+                                : ""));
                 return;
             }
-            try (ProduceJournal journal = openJournal(yes)) {
+            try (ProduceJournal journal = new ProduceJournal(journals, yes)) {
                 missing = select(journal);
                 job.records().forEach((from, record) -> {
                     if (missing.test(from, record) && yes) {
@@ -403,10 +437,7 @@ public final class SalvageProduceCommand implements Callable<Integer> {
             } finally {
                 panel.erase();
             }
-            printSkipped(
-                    Skip.PRODUCED_EARLIER,
-                    " that " + writer + " has already received, according to the journals in "
-                            + journalFile.getParent());
+            printSkipped(Skip.PRODUCED_EARLIER, " that " + writer + " has already received, according to " + journals);
             printSkipped(Skip.AT_ORIGINAL_OFFSET, " that " + writer + " has at the original offsets");
             printSkipped(
                     Skip.TRANSACTION,
@@ -422,39 +453,9 @@ public final class SalvageProduceCommand implements Callable<Integer> {
             }
         }
 
-        private ProduceJournal openJournal(boolean writable) {
-            if (writable
-                    && !job.records()
-                            .file()
-                            .toAbsolutePath()
-                            .resolveSibling(journalFile.getFileName())
-                            .equals(journalFile)) {
-                screen.printError(
-                        "Warning: the journal is " + journalFile
-                                + ", because the file's directory was read-only. Only this user can repeat the command safely.");
-            }
+        private int outcomeOf(PartitionWriter.Position position, int count, Duration timeLeft) {
             try {
-                return writable || Files.exists(journalFile)
-                        ? ProduceJournal.open(journalFile, writable)
-                        : ProduceJournal.none(journalFile);
-            } catch (IOException e) {
-                String problem = "the journal " + journalFile + " cannot be opened: " + FileReason.of(e);
-                if (Files.exists(journalFile)) {
-                    throw new Refused(
-                            "An earlier run has produced records, but " + problem
-                                    + ". Run the command as that file's owner.",
-                            e);
-                }
-                throw new Refused(
-                        "A repeat would produce the records again, because " + problem
-                                + ". Resolve that, or copy the files to a writable directory.",
-                        e);
-            }
-        }
-
-        private int outcomeOf(PartitionWriter.Position position, int count) {
-            try {
-                return new InterruptedWrite(reader, position, count).stored(screen::printError);
+                return new InterruptedWrite(reader, position, count).stored(timeLeft, screen::printError);
             } catch (Refused e) {
                 throw new Refused(
                         "Cannot find out whether " + writer + " has the last write of an interrupted run. "
@@ -489,7 +490,7 @@ public final class SalvageProduceCommand implements Callable<Integer> {
 
         Map<String, Object> report() {
             Map<String, Object> map = new LinkedHashMap<>();
-            map.put("file", job.records().file());
+            map.put("file", job.records().source().toString());
             map.put("topic", topic);
             map.put("partition", job.partition());
             map.put("records", job.records().count());
@@ -500,7 +501,7 @@ public final class SalvageProduceCommand implements Callable<Integer> {
             map.put("alreadyWritten", missing.skipped(Skip.PRODUCED_EARLIER));
             map.put("alreadyPresent", missing.skipped(Skip.AT_ORIGINAL_OFFSET));
             map.put("skippedTransactional", missing.skipped(Skip.TRANSACTION));
-            map.put("schemaConflicts", conflicts.count(job.records().file()));
+            map.put("schemaConflicts", conflicts.count(job.records().source()));
             map.put("tailBackup", job.records().isBackup());
             map.put("dryRun", !yes);
             map.put("written", written);
@@ -513,7 +514,10 @@ public final class SalvageProduceCommand implements Callable<Integer> {
             if (batch.isEmpty()) {
                 return;
             }
-            journal.begin(writer.next(reader::highWatermark), batch);
+            PartitionWriter.Position position = writer.next(reader::highWatermark);
+            journals.beforeWrite(writer);
+            journal.begin(position, batch);
+            journals.confirmWrite();
             try {
                 writer.write(batch, codec);
             } catch (NotStored e) {
@@ -532,7 +536,7 @@ public final class SalvageProduceCommand implements Callable<Integer> {
                     + writer));
         }
 
-        /** With the offsets that the records have in the file. */
+        /** With the records' original offsets. */
         private Refused explained(NotStored e) {
             long next = batch.get(e.index()).offset();
             String culprit = e.culprit() < 0
@@ -541,7 +545,8 @@ public final class SalvageProduceCommand implements Callable<Integer> {
                             + batch.get(e.culprit()).offset() + ".";
             return new Refused(
                     e.getMessage() + "." + culprit + " " + Numbers.of(written, "record") + " of "
-                            + job.records().file() + " were written; repeat the command, or resume with --from-offset "
+                            + job.records().source()
+                            + " were written; repeat the command, or resume with --from-offset "
                             + next + ".",
                     e);
         }

@@ -7,23 +7,20 @@ import io.kagami.protocol.records.PlainBatches;
 import io.kagami.protocol.records.RecordView;
 import io.kagami.protocol.records.RegistryTopics;
 import io.kagami.protocol.records.SalvageName;
-import java.nio.file.Path;
-import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * The records of a file of raw batches that a reader of committed records would have seen in the salvaged range: without control records, without those of
- * aborted transactions, and without those of transactions that have no end in the file. The file is read whole before the first is shown.
+ * The records of saved batches that a reader of committed records would have seen in the salvaged range: without control records, without those of
+ * aborted transactions, and without those of transactions that have no end among them. All are read before the first is shown.
  */
 final class SalvagedRecords {
     static final int INFLATED_BYTES_MAX = 256 << 20;
-
-    /** What of one producer does not count. */
-    private record Hidden(long from, long to) {}
 
     /** A transaction on the way through the file. */
     private static final class Open {
@@ -35,12 +32,14 @@ final class SalvagedRecords {
         }
     }
 
-    private final SalvageReader reader;
-    private final Path file;
-    private final Map<Long, List<Hidden>> hidden = new HashMap<>();
+    private final SavedBatches source;
+    private final OffsetOptions range;
+    /** By producer, the first and the end offset of each transaction that does not count. */
+    private final Map<Long, NavigableMap<Long, Long>> hidden = new HashMap<>();
+
     private final SalvageName name;
-    private long fromOffset;
-    private long toOffset;
+    private final long fromOffset;
+    private final long toOffset;
     private boolean schemas;
     private long outside;
     private long count;
@@ -53,33 +52,19 @@ final class SalvagedRecords {
     private long firstMs = Long.MAX_VALUE;
     private long lastMs = -1;
 
-    private SalvagedRecords(SalvageReader reader, Path file, OffsetOptions range) {
-        this.reader = reader;
-        this.file = file;
-        this.name = SalvageName.parse(String.valueOf(file.getFileName()));
-        this.fromOffset = range.fromOffset();
-        this.toOffset = range.toOffset();
+    private SalvagedRecords(SavedBatches source, OffsetOptions range) {
+        this.source = source;
+        this.range = range;
+        this.name = source.name();
+        this.fromOffset = Math.max(range.fromOffset(), name.fromOffset());
+        this.toOffset = Math.min(range.toOffset(), name.toOffset());
     }
 
-    /** @throws Refused when the file cannot be read, or is torn or damaged */
-    static SalvagedRecords of(SalvageReader reader, Path file, OffsetOptions range) {
-        SalvagedRecords records = new SalvagedRecords(reader, file, range);
-        records.applyNamedRange();
+    /** @throws Refused when the batches cannot be read, or are torn or damaged */
+    static SalvagedRecords of(SavedBatches source, OffsetOptions range) {
+        SalvagedRecords records = new SalvagedRecords(source, range);
         records.learn();
         return records;
-    }
-
-    /** A quarantined batch is alone in its file. If its base offset is wrong, it misses the named range, or is that range shifted. */
-    private void applyNamedRange() {
-        boolean misplaced = SalvagedBatches.only(file)
-                .filter(batch -> batch.lastOffset() < name.fromOffset()
-                        || batch.baseOffset() >= name.toOffset()
-                        || batch.lastOffset() + 1 - batch.baseOffset() == name.toOffset() - name.fromOffset())
-                .isPresent();
-        if (!misplaced) {
-            fromOffset = Math.max(fromOffset, name.fromOffset());
-            toOffset = Math.min(toOffset, name.toOffset());
-        }
     }
 
     private boolean isSelected(RecordView record) {
@@ -89,7 +74,7 @@ final class SalvagedRecords {
     private void learn() {
         Map<Long, Open> open = new HashMap<>();
         long[] nextOffset = new long[1];
-        reader.read(file, batch -> {
+        source.read(range, batch -> {
             // The missing batches can include an ABORT marker, and a later COMMIT then belongs to another transaction.
             if (name.recovery() && batch.baseOffset() > nextOffset[0]) {
                 abandon(open, batch.baseOffset());
@@ -126,7 +111,7 @@ final class SalvagedRecords {
     private void abandon(Map<Long, Open> open, long endOffset) {
         open.forEach((producer, transaction) -> {
             unfinished += transaction.records;
-            hide(producer, new Hidden(transaction.from, endOffset));
+            hide(producer, transaction.from, endOffset);
         });
         open.clear();
     }
@@ -137,33 +122,33 @@ final class SalvagedRecords {
             Open ended = open.remove(batch.producerId());
             if (ended != null && marker.controlType() != RecordView.COMMIT) {
                 aborted += ended.records;
-                hide(batch.producerId(), new Hidden(ended.from, marker.offset()));
+                hide(batch.producerId(), ended.from, marker.offset());
             }
         });
     }
 
-    private void hide(long producer, Hidden range) {
-        hidden.computeIfAbsent(producer, id -> new ArrayList<>()).add(range);
+    private void hide(long producer, long from, long to) {
+        hidden.computeIfAbsent(producer, id -> new TreeMap<>()).put(from, to);
+    }
+
+    private boolean isHidden(BatchView batch) {
+        Map.Entry<Long, Long> transaction = hidden.getOrDefault(batch.producerId(), Collections.emptyNavigableMap())
+                .floorEntry(batch.baseOffset());
+        return batch.transactional() && transaction != null && batch.baseOffset() < transaction.getValue();
     }
 
     private void read(BatchView batch, Consumer<RecordView> consumer) {
         try {
             batch.forEach(INFLATED_BYTES_MAX, consumer);
         } catch (MalformedRecords e) {
-            throw new Refused(file + " is corrupt: " + e.getMessage(), e);
+            throw new Refused(source + " is corrupt: " + e.getMessage(), e);
         }
     }
 
     /** In order, with the batch that each is in. A backup has none to produce. */
     void forEach(BiConsumer<BatchView, RecordView> consumer) {
-        reader.read(file, batch -> {
-            boolean counts = !isBackup()
-                    && !batch.control()
-                    && (!batch.transactional()
-                            || hidden.getOrDefault(batch.producerId(), List.of()).stream()
-                                    .noneMatch(range ->
-                                            range.from() <= batch.baseOffset() && batch.baseOffset() < range.to()));
-            if (counts) {
+        source.read(range, batch -> {
+            if (!isBackup() && !batch.control() && !isHidden(batch)) {
                 read(batch, record -> {
                     if (isSelected(record)) {
                         consumer.accept(batch, record);
@@ -173,8 +158,8 @@ final class SalvagedRecords {
         });
     }
 
-    Path file() {
-        return file;
+    SavedBatches source() {
+        return source;
     }
 
     /** Records that {@link #forEach} shows. */

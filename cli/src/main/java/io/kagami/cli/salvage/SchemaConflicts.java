@@ -6,7 +6,6 @@ import io.kagami.cli.view.Numbers;
 import io.kagami.cli.wire.LeaderReader;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.records.RecordView;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -19,19 +18,19 @@ final class SchemaConflicts {
     static final String OPTION = "--skip-schema-conflicts";
     private static final int NAMED_MAX = 10;
 
-    private record Position(Path file, long offset) {}
+    private record Position(SavedBatches source, long offset) {}
 
     private final Map<Integer, Registry> byPartition = new HashMap<>();
     private final Set<Position> positions = new HashSet<>();
     private final List<Conflict> conflicts = new ArrayList<>();
 
     /** Takes the records in the order in which they would be produced. The first one of a partition reads that partition. */
-    void check(int partition, LeaderReader reader, Path file, RecordView record) {
+    void check(int partition, LeaderReader reader, SavedBatches source, RecordView record) {
         byPartition
                 .computeIfAbsent(partition, any -> Registry.read(reader))
                 .merge(record)
                 .ifPresent(conflict -> {
-                    positions.add(new Position(file, record.offset()));
+                    positions.add(new Position(source, record.offset()));
                     conflicts.add(conflict);
                 });
     }
@@ -40,14 +39,14 @@ final class SchemaConflicts {
         return conflicts.isEmpty();
     }
 
-    long count(Path file) {
+    long count(SavedBatches source) {
         return positions.stream()
-                .filter(position -> position.file().equals(file))
+                .filter(position -> position.source().equals(source))
                 .count();
     }
 
-    boolean contains(Path file, RecordView record) {
-        return !isEmpty() && positions.contains(new Position(file, record.offset()));
+    boolean contains(SavedBatches source, RecordView record) {
+        return !isEmpty() && positions.contains(new Position(source, record.offset()));
     }
 
     /** The conflicts, and what they mean for the data of other topics. */

@@ -93,7 +93,7 @@ public final class CutFacts {
     private static String salvage(Notice notice) {
         return "false".equals(notice.values().get("salvage"))
                 ? "; NOT saved, because salvage is false"
-                : "; saved to salvage files first";
+                : "; saved as kept ranges first";
     }
 
     /** @param scope empty if all topics of the screen have reached the cut */

@@ -13,6 +13,7 @@ import io.kagami.protocol.records.RecordView;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -56,6 +57,9 @@ public final class PartitionWriter {
 
     /** Whether an attempt to send the current batch may have stored it. */
     private boolean unknown;
+
+    /** On the clock of {@link System#nanoTime}. */
+    private OptionalLong lastSendNanos = OptionalLong.empty();
 
     /**
      * The partition must exist.
@@ -112,6 +116,11 @@ public final class PartitionWriter {
             begin(0);
         }
         return new Position(producerId, sequence, endOffset < 0 ? highWatermark.getAsLong() : endOffset);
+    }
+
+    /** Until the next call, it sends nothing after this time, whatever its patience. */
+    public void sendOnlyFor(Duration time) {
+        lastSendNanos = OptionalLong.of(System.nanoTime() + time.toNanos());
     }
 
     /** Offset of the first record that was written, -1 before that. */
@@ -182,6 +191,9 @@ public final class PartitionWriter {
             String why;
             try {
                 Connection connection = wire.connection(leader());
+                if (lastSendNanos.isPresent() && System.nanoTime() - lastSendNanos.getAsLong() > 0) {
+                    throw new NotStored(this + " did not take the batch in time", from, -1, unknown);
+                }
                 sent = true;
                 PartitionProduceResponse answer =
                         wire.read(connection.send(request(batch.duplicate()), PRODUCE_MAX), PartitionWriter::only);
@@ -193,6 +205,8 @@ public final class PartitionWriter {
                 }
                 unknown |= MAYBE.contains(error);
                 why = Wire.sentence(answer.errorCode(), answer.errorMessage());
+            } catch (NotStored late) {
+                throw late;
             } catch (Refused e) {
                 if (e.getCause() instanceof UnsupportedApi) {
                     throw new NotStored(e.getMessage(), from, -1, unknown);

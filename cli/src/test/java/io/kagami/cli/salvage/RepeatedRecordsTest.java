@@ -188,7 +188,7 @@ class RepeatedRecordsTest {
     @Test
     void aJournalOfFormat9StaysInUse() throws IOException {
         Path journal = Files.createFile(dir.resolve(".produced-" + UUID.nameUUIDFromBytes("c/id/t-0".getBytes(UTF_8))));
-        assertThat(ProduceJournal.locate(dir, "c/id", "t-0", dir.resolve("home")))
+        assertThat(FileJournals.locate(dir, new JournalNames("c/id", "t-0"), dir.resolve("home")))
                 .isEqualTo(journal);
     }
 
@@ -212,12 +212,14 @@ class RepeatedRecordsTest {
     void aJournalStaysInTheHomeOnceItsDirectoryWasNotWritable() throws IOException {
         Path files = dir.resolve("t-0");
         Path home = dir.resolve("home");
-        Path journal = ProduceJournal.locate(files, "topic", "t-0", home);
+        Path journal = FileJournals.locate(files, new JournalNames("topic", "t-0"), home);
         assertThat(journal).startsWithRaw(home);
-        ProduceJournal.open(journal, true).close();
+        JournalFile.open(journal, true).close();
 
         Files.createDirectory(files);
-        assertThat(ProduceJournal.locate(files, "topic", "t-0", home)).isEqualTo(journal);
-        assertThat(ProduceJournal.locate(files, "another topic", "t-0", home)).hasParentRaw(files);
+        assertThat(FileJournals.locate(files, new JournalNames("topic", "t-0"), home))
+                .isEqualTo(journal);
+        assertThat(FileJournals.locate(files, new JournalNames("another topic", "t-0"), home))
+                .hasParentRaw(files);
     }
 }

@@ -17,7 +17,6 @@ import io.kagami.it.support.SourceKafka;
 import io.kagami.it.support.Sources;
 import io.kagami.protocol.JsonText;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -349,8 +348,8 @@ class DisasterIT {
             return;
         }
         List<String> kept = new ArrayList<>();
-        for (Path file : salvaged(old, partition)) {
-            String out = Cli.kagami("salvage", "read", file.toString(), "--json")
+        for (String id : salvaged(old, partition)) {
+            String out = Cli.kagami("salvage", "read", id, "--json", "--bootstrap-server", old.bootstrap())
                     .ok()
                     .out();
             for (String line : out.lines().filter(line -> !line.isBlank()).toList()) {
@@ -362,14 +361,7 @@ class DisasterIT {
             assertThat(all).contains(text(record.value()));
         }
         assertThat(step("kagami ledger --mirror back", old).ok().out()).contains("FAILBACK_CUT");
-        assertThat(step(
-                                "kagami salvage list --dir data",
-                                null,
-                                "data",
-                                old.data().toString())
-                        .ok()
-                        .out())
-                .contains(TOPIC);
+        assertThat(step("kagami salvage list", old).ok().out()).contains(TOPIC);
     }
 
     /** The lost records are written to the leading side, behind what is there, and come back with the mirror. */
@@ -379,12 +371,14 @@ class DisasterIT {
             return;
         }
         long end = Eventually.ends(dr.bootstrap(), List.of(TOPIC)).get(TOPIC + "-" + partition);
-        for (Path file : salvaged(old, partition)) {
+        for (String id : salvaged(old, partition)) {
             Cli.Result written = step(
-                            "kagami salvage produce FILE --topic orders --bootstrap-server dr:9092 --yes",
+                            "kagami salvage produce ID --kept-on primary:9092 --topic orders --bootstrap-server dr:9092 --yes",
                             null,
-                            "FILE",
-                            file.toString(),
+                            "ID",
+                            id,
+                            "primary:9092",
+                            old.bootstrap(),
                             "dr:9092",
                             dr.bootstrap())
                     .ok();
@@ -398,13 +392,15 @@ class DisasterIT {
         Eventually.mirrored(PATIENCE, dr.bootstrap(), old.bootstrap(), List.of(TOPIC));
     }
 
-    private static List<Path> salvaged(KagamiProcess old, int partition) {
-        try (Stream<Path> files = Files.list(old.data().resolve("salvage").resolve(TOPIC + "-" + partition))) {
-            return files.filter(file -> file.toString().endsWith(".batches"))
-                    .sorted()
-                    .toList();
-        } catch (java.io.IOException e) {
-            throw new java.io.UncheckedIOException(e);
-        }
+    private static List<String> salvaged(KagamiProcess old, int partition) {
+        String json = Cli.kagami("salvage", "list", "--topic", TOPIC, "--json", "--bootstrap-server", old.bootstrap())
+                .ok()
+                .out();
+        return ((List<?>) JsonText.read(json))
+                .stream()
+                        .map(range -> (Map<?, ?>) range)
+                        .filter(range -> range.get("partition").equals((long) partition))
+                        .map(range -> (String) range.get("id"))
+                        .toList();
     }
 }

@@ -16,15 +16,8 @@ import io.kagami.it.support.SourceKafka;
 import io.kagami.it.support.Sources;
 import io.kagami.protocol.PrivateApi;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
-import java.nio.file.DirectoryStream;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
@@ -38,7 +31,6 @@ class SplitBrainIT {
             new Guide("docs/mirror/failover-problems.md").code("The source's records need a review", "sh");
     private static final String MIRROR = "prod";
     private static final String TOPIC = "orders";
-    private static final Pattern NODE = Pattern.compile("On node (\\d+):");
 
     @AutoClose
     private SourceKafka source;
@@ -79,7 +71,7 @@ class SplitBrainIT {
             assertValues("mirrored", "new", "begun", "committed", "plain");
             forgotten.commitTransaction();
         }
-        loseLastOutcome(cluster.node(2).data().resolve("salvage/orders-1"));
+
         cluster.makeCoordinator(MIRROR, 2);
         cluster.makeLeader(new TopicPartition(TOPIC, 0), 3);
         awaitMetric(4);
@@ -88,7 +80,7 @@ class SplitBrainIT {
         assertValues("mirrored", "new", "begun", "committed", "plain", "late");
         awaitMetric(0);
         follow("ledger").ok();
-        assertThat(follow("mirrors salvage").ok().out()).doesNotContainPattern(NODE);
+        assertThat(follow("mirrors salvage").ok().out()).doesNotContain("kagami salvage produce");
     }
 
     private void failOver() {
@@ -102,12 +94,14 @@ class SplitBrainIT {
     }
 
     private void awaitMetric(double offsets) {
-        Eventually.succeeds(SOON, () -> assertThat(cluster.nodes().ids().stream()
-                        .mapToDouble(id -> Scraped.of(cluster.node(id))
-                                .value("kagami_mirror_source_tail_records{mirror=\"prod\"}")
-                                .orElseThrow())
-                        .sum())
-                .isEqualTo(offsets));
+        Eventually.succeeds(
+                SOON,
+                () -> assertThat(cluster.nodes().ids().stream()
+                                .mapToDouble(id -> Scraped.of(cluster.node(id))
+                                        .value("kagami_mirror_source_tail_records{mirror=\"prod\"}")
+                                        .orElseThrow())
+                                .sum())
+                        .isEqualTo(offsets));
     }
 
     private void assertReported(int offsets) {
@@ -130,25 +124,12 @@ class SplitBrainIT {
         return Cli.kagami(ConnectionOptions.words(line).stream().skip(1).toArray(String[]::new));
     }
 
-    private void runPrintedCommands(Cli.Result salvage) {
-        int node = -1;
-        for (String line : salvage.out().lines().map(String::strip).toList()) {
-            Matcher heading = NODE.matcher(line);
-            if (heading.matches()) {
-                node = Integer.parseInt(heading.group(1));
-            } else if (line.startsWith("kagami ")) {
-                assertThat(line).contains(cluster.node(node).data().toString());
-                run(line).ok();
-            }
-        }
-    }
-
-    /** Leaves the journal as a command does that is killed before its last response. */
-    private static void loseLastOutcome(Path directory) throws IOException {
-        try (DirectoryStream<Path> journals = Files.newDirectoryStream(directory, ".produced-*");
-                FileChannel journal = FileChannel.open(journals.iterator().next(), StandardOpenOption.WRITE)) {
-            journal.truncate(journal.size() - 2 * Integer.BYTES);
-        }
+    private static void runPrintedCommands(Cli.Result salvage) {
+        salvage.out()
+                .lines()
+                .map(String::strip)
+                .filter(line -> line.startsWith("kagami "))
+                .forEach(line -> run(line).ok());
     }
 
     private void assertValues(String... values) {

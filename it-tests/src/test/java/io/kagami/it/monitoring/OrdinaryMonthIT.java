@@ -81,7 +81,7 @@ class OrdinaryMonthIT {
     private static final List<String> RECREATED = names("recreated", 4);
     private static final List<String> SHORTENED = names("shortened", 3);
     private static final List<String> COMPACTED = names("compacted", 2);
-    /** An addition to the month, so that there is a salvage file. */
+    /** An addition to the month, so that there is a kept range. */
     private static final String PURGED = "purged";
 
     /** The latest first, because the application cannot end cleanly without Kafka. */
@@ -360,7 +360,7 @@ class OrdinaryMonthIT {
         assertThat(prometheus
                         .query("max(max_over_time(kagami_mirror_kept_bytes{cause=\"UNREAD_DELETED\"}[1h]))")
                         .get(0))
-                .as("bytes that were in salvage files")
+                .as("bytes that were in kept ranges")
                 .isGreaterThan(RECORDS * RECORD_BYTES);
     }
 

@@ -218,9 +218,9 @@ class BackupGuideIT {
         }
     }
 
-    private static List<VisibleRecord> salvaged(KagamiProcess node) throws IOException {
+    private static List<VisibleRecord> salvaged(KagamiProcess node) {
         try (Operator operator = new Operator(node.bootstrap())) {
-            return Pushes.salvaged(operator.ledger(ORDERS), node.data());
+            return Pushes.salvaged(operator.ledger(ORDERS), operator);
         }
     }
 

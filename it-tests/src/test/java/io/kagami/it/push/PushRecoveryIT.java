@@ -86,7 +86,7 @@ class PushRecoveryIT {
             assertThat(home.cli("verify").exitCode()).isEqualTo(1);
 
             home.push("recreate");
-            assertThat(home.salvaged(kagami.data()))
+            assertThat(home.salvaged())
                     .anyMatch(record ->
                             record.offset() == offset && record.value().equals(ByteBuffer.wrap(Fill.bytes("foreign"))));
             home.awaitPushed();
@@ -116,8 +116,9 @@ class PushRecoveryIT {
 
             home.push("off");
             assertThat(home.partitions()).isEmpty();
-            Eventually.succeeds(KagamiCluster.SOON, () -> assertThat(TopicConfigs.read(kafka, List.of(topic)))
-                    .containsEntry(topic, configs));
+            Eventually.succeeds(
+                    KagamiCluster.SOON,
+                    () -> assertThat(TopicConfigs.read(kafka, List.of(topic))).containsEntry(topic, configs));
 
             Writes.transactions(kagami.bootstrap(), topic, 1);
             home.push();

@@ -11,14 +11,13 @@ import io.kagami.protocol.JsonText;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
+import io.kagami.protocol.MirrorMessages.ReadKeptRangeRequest;
+import io.kagami.protocol.MirrorMessages.ReadKeptRangeResponse;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.records.KeptId;
 import io.kagami.protocol.status.PushState;
 import io.kagami.protocol.status.StatusCode;
-import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -111,8 +110,10 @@ final class Pushes implements AutoCloseable {
     /** The pushed partitions. */
     Map<TopicPartition, MirrorPartitionDescription> partitions() {
         Map<TopicPartition, MirrorPartitionDescription> partitions = new HashMap<>();
-        describe().pushes().forEach(topic -> topic.partitions()
-                .forEach(each -> partitions.put(new TopicPartition(topic.topic(), each.partition()), each)));
+        describe()
+                .pushes()
+                .forEach(topic -> topic.partitions()
+                        .forEach(each -> partitions.put(new TopicPartition(topic.topic(), each.partition()), each)));
         return partitions;
     }
 
@@ -136,10 +137,11 @@ final class Pushes implements AutoCloseable {
     /** Waits until Kafka has confirmed what Kagami has now. */
     void awaitPushed() {
         Map<String, Long> ends = Eventually.ends(kagami, topics);
-        await(partitions -> assertThat(partitions).hasSameSizeAs(ends).allSatisfy((partition, status) -> assertThat(
-                        status.sourceOffset())
-                .as("%s: %s", partition, status)
-                .isGreaterThanOrEqualTo(ends.get(partition.toString()))));
+        await(partitions -> assertThat(partitions)
+                .hasSameSizeAs(ends)
+                .allSatisfy((partition, status) -> assertThat(status.sourceOffset())
+                        .as("%s: %s", partition, status)
+                        .isGreaterThanOrEqualTo(ends.get(partition.toString()))));
     }
 
     Cli.Result cli(String command) {
@@ -169,8 +171,9 @@ final class Pushes implements AutoCloseable {
 
         assertThat(Eventually.ends(kafka, topics)).isEqualTo(ends);
         VisibleRecord.assertSame(VisibleRecord.read(kafka, compared), before);
-        assertThat(topics).allSatisfy(topic -> assertThat(operator.receipts(topic))
-                .anySatisfy(receipt -> assertThat(receipt).containsEntry("handover", true)));
+        assertThat(topics)
+                .allSatisfy(topic -> assertThat(operator.receipts(topic))
+                        .anySatisfy(receipt -> assertThat(receipt).containsEntry("handover", true)));
     }
 
     /** Kagami mirrors again, and has the same batches as Kafka in the compared topics. */
@@ -181,10 +184,12 @@ final class Pushes implements AutoCloseable {
     }
 
     private void awaitMirroring() {
-        Eventually.succeeds(PATIENCE, () -> assertThat(describe().topics())
-                .hasSameSizeAs(topics)
-                .flatMap(MirrorTopicDescription::partitions)
-                .allMatch(partition -> "MIRRORING".equals(partition.state()) && partition.lag() == 0));
+        Eventually.succeeds(
+                PATIENCE,
+                () -> assertThat(describe().topics())
+                        .hasSameSizeAs(topics)
+                        .flatMap(MirrorTopicDescription::partitions)
+                        .allMatch(partition -> "MIRRORING".equals(partition.state()) && partition.lag() == 0));
         Eventually.mirrored(PATIENCE, kafka, kagami, topics);
     }
 
@@ -192,21 +197,32 @@ final class Pushes implements AutoCloseable {
         return topics.stream().flatMap(topic -> operator.ledger(topic).stream()).toList();
     }
 
-    /** The records in the salvage files that the ledger names. It must have no other entries. */
-    List<VisibleRecord> salvaged(Path logDirectory) throws IOException {
-        return salvaged(ledger(), logDirectory);
+    /** The kept records that the ledger names. It must have no other entries. */
+    List<VisibleRecord> salvaged() {
+        return salvaged(ledger(), operator);
     }
 
-    static List<VisibleRecord> salvaged(List<Map<String, Object>> ledger, Path logDirectory) throws IOException {
+    static List<VisibleRecord> salvaged(List<Map<String, Object>> ledger, Operator operator) {
         List<VisibleRecord> records = new ArrayList<>();
         for (Map<String, Object> entry : ledger) {
             assertThat(entry).containsEntry("kind", "TARGET_SALVAGED");
             TopicPartition partition =
                     new TopicPartition((String) entry.get("topic"), ((Number) entry.get("partition")).intValue());
-            Path file = logDirectory.resolve((String) ((Map<?, ?>) entry.get("salvaged")).get("path"));
-            MemoryRecords.readableRecords(ByteBuffer.wrap(Files.readAllBytes(file)))
-                    .records()
-                    .forEach(record -> records.add(VisibleRecord.of(partition, record)));
+            KeptId id = KeptId.parse((String) ((Map<?, ?>) entry.get("salvaged")).get("path"))
+                    .orElseThrow();
+            for (long offset = id.fromOffset(); offset >= 0 && offset < id.toOffset(); ) {
+                ReadKeptRangeResponse page = operator.ask(
+                        PrivateApi.READ_KEPT_RANGE,
+                        new ReadKeptRangeRequest(id.range(), offset),
+                        ReadKeptRangeResponse.class);
+                assertThat(page.errorCode()).as(page.errorMessage()).isZero();
+                for (var record : MemoryRecords.readableRecords(page.batches()).records()) {
+                    if (record.offset() < id.toOffset()) {
+                        records.add(VisibleRecord.of(partition, record));
+                    }
+                }
+                offset = page.nextOffset();
+            }
         }
         records.sort(VisibleRecord.ORDER);
         return records;

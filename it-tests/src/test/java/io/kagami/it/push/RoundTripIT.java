@@ -65,8 +65,10 @@ class RoundTripIT {
                 Pushes home = new Pushes("home", kagami.bootstrap(), kafka.bootstrap(), TOPICS)) {
             Applications.createTopics(kafka.bootstrap(), 1);
             migrate(home);
-            returnToSource(home, () -> assertThat(home.push())
-                    .contains(StatusCode.PUSH_BACKLOG, StatusCode.PUSH_HOLES, StatusCode.PUSH_CONFIGS));
+            returnToSource(
+                    home,
+                    () -> assertThat(home.push())
+                            .contains(StatusCode.PUSH_BACKLOG, StatusCode.PUSH_HOLES, StatusCode.PUSH_CONFIGS));
             assertThat(home.ledger()).isEmpty();
         }
     }
@@ -142,8 +144,10 @@ class RoundTripIT {
             applications.run(kafka.bootstrap());
             home.mirror();
             Map<String, Long> committed = Applications.committedOffsets(kafka.bootstrap());
-            Eventually.succeeds(Pushes.PATIENCE, () -> assertThat(Applications.committedOffsets(kagami.bootstrap()))
-                    .isEqualTo(committed));
+            Eventually.succeeds(
+                    Pushes.PATIENCE,
+                    () -> assertThat(Applications.committedOffsets(kagami.bootstrap()))
+                            .isEqualTo(committed));
             Map<String, Long> mirrored = Eventually.ends(kagami.bootstrap(), PRODUCED);
 
             kagami.sigterm();
@@ -166,7 +170,7 @@ class RoundTripIT {
                 assertThat(home.push("recreate", "accept-markers")).contains(StatusCode.PUSH_SALVAGED);
             });
             VisibleRecord.assertSame(
-                    home.salvaged(kagami.data()),
+                    home.salvaged(),
                     withTail.stream()
                             .filter(record -> record.offset()
                                     >= mirrored.get(record.partition().toString()))
@@ -193,8 +197,10 @@ class RoundTripIT {
             }
             try (SourceKafka kafka = SourceKafka.start("push-empty", SourceKafka.Spec.of(Sources.NEWEST));
                     Pushes home = new Pushes("new", kagami.bootstrap(), kafka.bootstrap(), TOPICS)) {
-                moveToKafka(home, () -> assertThat(home.push("accept-markers"))
-                        .contains(StatusCode.PUSH_CREATES, StatusCode.PUSH_ADVANCES));
+                moveToKafka(
+                        home,
+                        () -> assertThat(home.push("accept-markers"))
+                                .contains(StatusCode.PUSH_CREATES, StatusCode.PUSH_ADVANCES));
                 assertThat(IrregularLogs.start(kafka.bootstrap(), Applications.TRANSACTIONS))
                         .isEqualTo(HIGH_START_OFFSET);
                 assertThat(TopicConfigs.read(kafka.bootstrap(), PRODUCED))

@@ -96,6 +96,11 @@ class AccessControlIT {
                     PrivateApi.LIST_CLUSTER_MIRRORS,
                     // Its rights depend on whether the mirror exists; see MirrorApplicationTest.
                     PrivateApi.APPLY_CLUSTER_MIRRORS,
+                    // These need rights on topics instead; see KeptRangeCliTest.
+                    PrivateApi.DESCRIBE_KEPT_RANGES,
+                    PrivateApi.READ_KEPT_RANGE,
+                    PrivateApi.READ_PRODUCE_JOURNALS,
+                    PrivateApi.WRITE_PRODUCE_JOURNAL,
                     PrivateApi.NODE_MESSAGES,
                     PrivateApi.POLL_NODE_MESSAGES,
                     PrivateApi.NODE_CALLS))) {
@@ -153,35 +158,34 @@ class AccessControlIT {
     }
 
     private static boolean isDenied(Operator user, PrivateApi api, String mirror) {
-        Body request =
-                switch (api) {
-                    case CREATE_CLUSTER_MIRROR -> new CreateClusterMirrorRequest(mirror, unreachableSource());
-                    case ALTER_CLUSTER_MIRROR -> new AlterClusterMirrorRequest(mirror, Map.of("fetch.min.bytes", "2"));
-                    case DELETE_CLUSTER_MIRROR -> new DeleteClusterMirrorRequest(mirror);
-                    case DESCRIBE_CLUSTER_MIRRORS -> new DescribeClusterMirrorsRequest(List.of(mirror));
-                    case DESCRIBE_MIRROR_OPERATIONS -> new DescribeMirrorOperationsRequest(mirror, null);
-                    case READ_MIRROR_LEDGER -> new ReadMirrorLedgerRequest(false, mirror, List.of(), 0);
-                    case ACKNOWLEDGE_MIRROR_LEDGER -> new AcknowledgeMirrorLedgerRequest(mirror, List.of());
-                    case START_SCRUB, DESCRIBE_SCRUB -> new ScrubRequest(List.of(), 0);
-                    case IMPORT_USERS ->
-                        new ImportUsersRequest(
-                                new SourceUsers("source", 0, -1, SourceUsers.Extent.ALL, List.of()),
-                                List.of(),
-                                false,
-                                false,
-                                true);
-                    case DESCRIBE_NODE_VERSIONS -> new NodeVersionsRequest(false);
-                    case READ_MIRROR_STATES -> new ReadMirrorStatesRequest(mirror, List.of());
-                    case WRITE_MIRROR_STATES -> new WriteMirrorStatesRequest(mirror, List.of());
-                    case READ_MIRROR_OFFSETS -> new ReadMirrorOffsetsRequest("source", List.of());
-                    case BUMP_LEADER_EPOCHS -> new BumpLeaderEpochsRequest(List.of());
-                    case PLAN_CLUSTER_MIRROR ->
-                        new PlanClusterMirrorRequest(
-                                new MirrorTopicsRequest(mirror, List.of(), List.of(), List.of()), unreachableSource());
-                    case VERIFY_MIRROR_RECORDS ->
-                        new VerifyMirrorRecordsRequest(mirror, "topic", 0, 0, 1, 1, List.of(), List.of(), false, false);
-                    default -> new MirrorTopicsRequest(mirror, List.of("all"), List.of(), List.of());
-                };
+        Body request = switch (api) {
+            case CREATE_CLUSTER_MIRROR -> new CreateClusterMirrorRequest(mirror, unreachableSource());
+            case ALTER_CLUSTER_MIRROR -> new AlterClusterMirrorRequest(mirror, Map.of("fetch.min.bytes", "2"));
+            case DELETE_CLUSTER_MIRROR -> new DeleteClusterMirrorRequest(mirror);
+            case DESCRIBE_CLUSTER_MIRRORS -> new DescribeClusterMirrorsRequest(List.of(mirror));
+            case DESCRIBE_MIRROR_OPERATIONS -> new DescribeMirrorOperationsRequest(mirror, null);
+            case READ_MIRROR_LEDGER -> new ReadMirrorLedgerRequest(false, mirror, List.of(), 0);
+            case ACKNOWLEDGE_MIRROR_LEDGER -> new AcknowledgeMirrorLedgerRequest(mirror, List.of());
+            case START_SCRUB, DESCRIBE_SCRUB -> new ScrubRequest(List.of(), 0);
+            case IMPORT_USERS ->
+                new ImportUsersRequest(
+                        new SourceUsers("source", 0, -1, SourceUsers.Extent.ALL, List.of()),
+                        List.of(),
+                        false,
+                        false,
+                        true);
+            case DESCRIBE_NODE_VERSIONS -> new NodeVersionsRequest(false);
+            case READ_MIRROR_STATES -> new ReadMirrorStatesRequest(mirror, List.of());
+            case WRITE_MIRROR_STATES -> new WriteMirrorStatesRequest(mirror, List.of());
+            case READ_MIRROR_OFFSETS -> new ReadMirrorOffsetsRequest("source", List.of());
+            case BUMP_LEADER_EPOCHS -> new BumpLeaderEpochsRequest(List.of());
+            case PLAN_CLUSTER_MIRROR ->
+                new PlanClusterMirrorRequest(
+                        new MirrorTopicsRequest(mirror, List.of(), List.of(), List.of()), unreachableSource());
+            case VERIFY_MIRROR_RECORDS ->
+                new VerifyMirrorRecordsRequest(mirror, "topic", 0, 0, 1, 1, List.of(), List.of(), false, false);
+            default -> new MirrorTopicsRequest(mirror, List.of("all"), List.of(), List.of());
+        };
         return user.ask(api, request, Body.class).toString().contains("errorCode=" + DENIED + ",");
     }
 
@@ -299,7 +303,8 @@ class AccessControlIT {
             }
         }
         Eventually.succeeds(
-                SOON, () -> assertThat(Eventually.ends(kagami.process().bootstrap(), List.of("hasty")))
+                SOON,
+                () -> assertThat(Eventually.ends(kagami.process().bootstrap(), List.of("hasty")))
                         .containsEntry("hasty-0", 10L));
     }
 

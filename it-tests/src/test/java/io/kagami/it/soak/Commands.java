@@ -123,8 +123,8 @@ final class Commands {
         return receipts;
     }
 
-    /** Judges and acknowledges the ledger's new entries. Returns their salvage files. */
-    List<Path> reviewLedger(String... alsoExpected) {
+    /** Judges and acknowledges the ledger's new entries. Returns the IDs of their kept records. */
+    List<String> reviewLedger(String... alsoExpected) {
         List<Json> entries = json("ledger").items().stream()
                 .filter(entry -> !entry.has("acknowledgedAtMs"))
                 .toList();
@@ -140,18 +140,17 @@ final class Commands {
         }
         return entries.stream()
                 .filter(entry -> entry.has("salvaged"))
-                .map(entry -> Path.of(entry.get("salvaged").text("path")))
+                .map(entry -> entry.get("salvaged").text("path"))
                 .distinct()
                 .toList();
     }
 
-    /** Returns the numbers of the records in these salvage files. */
-    Set<Long> salvaged(List<Path> files) {
+    /** Returns the numbers of the records with these IDs. */
+    Set<Long> salvaged(List<String> ids) {
         Pattern key = Pattern.compile("\"key\"\\s*:\\s*\"(\\d+)\"");
-        return files.stream()
-                .flatMap(file -> key.matcher(Cli.kagami("salvage", "read", file.toString(), "--json")
-                                .ok()
-                                .out())
+        return ids.stream()
+                .flatMap(id -> key.matcher(
+                                attempt("salvage read --json", id).ok().out())
                         .results())
                 .map(match -> Long.valueOf(match.group(1)))
                 .collect(Collectors.toSet());

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.it.soak.Findings.Kind;
 import io.kagami.it.soak.Mistake.Change;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -99,7 +98,7 @@ final class Decisions {
         assertThat(acceptances(mistakes).stream().map(entry -> entry.text("topic")))
                 .as("the topics whose removal the ledger reports")
                 .containsAll(mistakes.stream().map(mistake -> mistake.topic).toList());
-        awaitNoFiles();
+        awaitNoRanges();
         cleanUp(mistakes.stream()
                 .filter(mistake -> mistake.change != Change.DELETE_TOPIC)
                 .toList());
@@ -111,16 +110,17 @@ final class Decisions {
         commands.mirrors("accept", "--topics", names(mistakes), "--yes");
         mistakes.forEach(Mistake::awaitGone);
         awaitNothingKept(mistakes);
-        awaitNoFiles();
+        awaitNoRanges();
     }
 
     private void awaitNothingKept(List<Mistake> mistakes) {
         Commands.await(() -> assertThat(kept(mistakes)).as("what is kept").isEmpty());
     }
 
-    private void awaitNoFiles() {
-        List<Path> files = commands.reviewLedger(Change.DELETE_RECORDS.cause);
-        Commands.await(() -> files.forEach(file -> assertThat(file).doesNotExist()));
+    private void awaitNoRanges() {
+        List<String> ids = commands.reviewLedger(Change.DELETE_RECORDS.cause);
+        Commands.await(() -> assertThat(ids)
+                .allMatch(id -> commands.attempt("salvage read", id).exitCode() == 1));
     }
 
     private void awaitReady(List<Mistake> mistakes) {

@@ -219,7 +219,7 @@ final class Episodes implements AutoCloseable {
         Set<Long> salvaged = commands.salvaged(commands.reviewLedger());
         lost.stream()
                 .filter(write -> !salvaged.contains(write.number()))
-                .forEach(write -> findings.add(Kind.LOST, write + " was only on Kafka, and is in no salvage file"));
+                .forEach(write -> findings.add(Kind.LOST, write + " was only on Kafka, and is not kept"));
     }
 
     private Map<TopicPartition, Receipt> failOverAll(Commands cluster) {

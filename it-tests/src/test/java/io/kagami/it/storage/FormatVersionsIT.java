@@ -15,6 +15,7 @@ import io.kagami.it.support.Reading;
 import io.kagami.it.support.security.Jaas;
 import io.kagami.it.support.security.SecuredClients;
 import io.kagami.it.support.security.SecuredKagami;
+import io.kagami.protocol.JsonText;
 import io.kagami.protocol.MirrorMessages.MirrorLeftOut;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -48,11 +49,12 @@ class FormatVersionsIT {
                         .as("dynamic broker default")
                         .isEqualTo("7200000");
             }
-            Map.of("readers", "local", "billing", "running").forEach((group, topic) -> assertThat(
-                            Fill.get(admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata())
+            Map.of("readers", "local", "billing", "running")
+                    .forEach((group, topic) -> assertThat(Fill.get(admin.listConsumerGroupOffsets(group)
+                                            .partitionsToOffsetAndMetadata())
                                     .get(new TopicPartition(topic, 0))
                                     .offset())
-                    .isEqualTo(2));
+                            .isEqualTo(2));
 
             // Fencing aborts the open transaction only if the coordinator has loaded it.
             try (var producer = Fill.producer(kagami.bootstrap(), Map.of("transactional.id", "payer"))) {
@@ -64,8 +66,9 @@ class FormatVersionsIT {
             assertThat(Reading.values(kagami, "payments", "read_committed"))
                     .containsExactly("a", "b", "c", "committed", "served");
 
-            assertThat(operator.receipts("stopped")).singleElement().satisfies(receipt -> assertThat(receipt)
-                    .containsEntry("mirror", "dr"));
+            assertThat(operator.receipts("stopped"))
+                    .singleElement()
+                    .satisfies(receipt -> assertThat(receipt).containsEntry("mirror", "dr"));
             FormatFixtures.assertContinues(source, kagami, "dr", "running");
             assertThat(kagami.states("dr"))
                     .isEqualTo(Map.of("running-0", "MIRRORING", "paused-0", "PAUSED", "stopped-0", "STOPPED"));
@@ -79,12 +82,14 @@ class FormatVersionsIT {
                 KagamiProcess kagami = FormatFixtures.open("unstartable")) {
             try (Operator operator = new Operator(kagami)) {
                 Eventually.succeeds(
-                        SOON, () -> assertThat(operator.describe("spaces").sourceStatus())
+                        SOON,
+                        () -> assertThat(operator.describe("spaces").sourceStatus())
                                 .contains("bootstrap.servers", "commas"));
                 assertThat(Reading.values(kagami, "paused", "read_committed")).containsExactly("a", "b", "c");
                 for (String usable : List.of("scheme", "quoted")) {
                     Eventually.succeeds(
-                            SOON, () -> assertThat(operator.describe(usable).sourceStatus())
+                            SOON,
+                            () -> assertThat(operator.describe(usable).sourceStatus())
                                     .containsIgnoringCase("refused"));
                 }
                 operator.delete("spaces-empty");
@@ -125,8 +130,10 @@ class FormatVersionsIT {
             cluster.start();
             cluster.awaitInSync();
             cluster.assertReplicasIdentical();
-            Eventually.succeeds(SOON, () -> assertThat(cluster.node(3).states("dr"))
-                    .isEqualTo(Map.of("restarted-0", "MIRRORING", "stopped-0", "STOPPED")));
+            Eventually.succeeds(
+                    SOON,
+                    () -> assertThat(cluster.node(3).states("dr"))
+                            .isEqualTo(Map.of("restarted-0", "MIRRORING", "stopped-0", "STOPPED")));
             Fill.one(cluster.bootstrap(), "stopped");
             assertThat(Reading.values(cluster.node(3), "restarted", "read_committed"))
                     .containsExactly("a", "b", "c");
@@ -168,9 +175,10 @@ class FormatVersionsIT {
     void version6KeepsWhatTheStartPositionLeftOut() throws IOException {
         try (KagamiProcess kagami = FormatFixtures.open(6, "latest");
                 Operator operator = new Operator(kagami)) {
-            Eventually.succeeds(SOON, () -> assertThat(
-                            operator.partition("dr", "running", 0).leftOut())
-                    .isEqualTo(new MirrorLeftOut("latest", 0, 3, false)));
+            Eventually.succeeds(
+                    SOON,
+                    () -> assertThat(operator.partition("dr", "running", 0).leftOut())
+                            .isEqualTo(new MirrorLeftOut("latest", 0, 3, false)));
             assertThat(operator.receipts("stopped")).singleElement().asString().contains("leftOut", "endOffset=3");
             Fill.one(kagami.bootstrap(), "stopped");
             assertThat(Reading.values(kagami, "stopped", "read_committed")).containsExactly("served");
@@ -228,8 +236,10 @@ class FormatVersionsIT {
             assertThat(Reading.values(kagami, "exact", "read_committed")).containsExactly("a", "b", "c");
 
             Fill.one(source.bootstrap(), "held");
-            Eventually.succeeds(SOON, () -> assertThat(Reading.values(kagami, "held", "read_committed"))
-                    .containsExactly("a", "b", "served"));
+            Eventually.succeeds(
+                    SOON,
+                    () -> assertThat(Reading.values(kagami, "held", "read_committed"))
+                            .containsExactly("a", "b", "served"));
         }
     }
 
@@ -248,9 +258,15 @@ class FormatVersionsIT {
             assertContentOfVersion9(kagami, "a", "b", "c", "d");
             FormatFixtures.assertContinues(source, kagami, "dr", "running");
 
-            Path salvage = kagami.data().resolve("salvage/stopped-0");
-            String file = salvage.resolve(salvage.toFile().list()[0]).toString();
-            Cli.kagami("salvage", "produce", file, "--topic=stopped", "--yes", "--bootstrap-server", kagami.bootstrap())
+            Eventually.succeeds(
+                    Duration.ofMinutes(1),
+                    () -> assertThat(kagami.data().resolve("salvage/stopped-0")).doesNotExist());
+            List<?> ranges = (List<?>) JsonText.read(
+                    Cli.kagami("salvage", "list", "--topic=stopped", "--json", "--bootstrap-server", kagami.bootstrap())
+                            .ok()
+                            .out());
+            String id = (String) ((Map<?, ?>) ranges.getFirst()).get("id");
+            Cli.kagami("salvage", "produce", id, "--topic=stopped", "--yes", "--bootstrap-server", kagami.bootstrap())
                     .ok();
             assertThat(Reading.values(kagami, "stopped", "read_committed")).containsExactly("a", "b", "c", "tail");
         }
@@ -306,8 +322,9 @@ class FormatVersionsIT {
             assertThat(operator.ledger("stopped")).anyMatch(entry -> entry.containsValue("TAIL_SALVAGED"));
 
             kagami.mirrors("failover", "cut", "--topics", "all").ok();
-            assertThat(operator.receipts("exact")).singleElement().satisfies(receipt -> assertThat(receipt)
-                    .containsKey("cut"));
+            assertThat(operator.receipts("exact"))
+                    .singleElement()
+                    .satisfies(receipt -> assertThat(receipt).containsKey("cut"));
             assertThat(Reading.values(kagami, "exact", "read_committed")).containsExactly("a");
             assertThat(Eventually.ends(kagami.bootstrap(), List.of("exact")).values())
                     .singleElement()
@@ -350,7 +367,8 @@ class FormatVersionsIT {
             assertThat(Reading.values(kagami, "running", "read_committed")).containsExactly("a", "b", "c");
             // A mirror connects only after it has decrypted its secrets.
             Eventually.succeeds(
-                    SOON, () -> assertThat(operator.describe("secured").sourceStatus())
+                    SOON,
+                    () -> assertThat(operator.describe("secured").sourceStatus())
                             .contains("connection refused"));
             FormatFixtures.assertContinues(source, kagami, "dr", "running");
             assertThat(kagami.states("dr"))

@@ -11,7 +11,7 @@ public enum Remedy {
             "Fail over to keep them",
             new Destructive(
                     "To follow the source, run `kagami mirrors recover NAME --topics TOPICS --truncate-local`",
-                    "leaves them only in salvage files, or nowhere with salvage=false"),
+                    "leaves them only in kept ranges, or nowhere with salvage=false"),
             "recover NAME --topics TOPICS --truncate-local"),
     REWIND_LOG(
             "Run `kagami mirrors recover NAME --topics TOPICS --truncate-local` to copy those offsets again",
@@ -20,13 +20,13 @@ public enum Remedy {
             "Check first that the source has the copy to keep",
             new Destructive(
                     "Use --truncate-local to truncate them",
-                    "leaves them only in salvage files, or nowhere with salvage=false"),
+                    "leaves them only in kept ranges, or nowhere with salvage=false"),
             "recover NAME --topics TOPICS --truncate-local"),
     FROM_SCRATCH(
             "Check that the source is the right cluster; in a failback, check cluster.id first",
             new Destructive(
                     "Use --from-scratch to truncate them and mirror the partition again",
-                    "leaves them only in salvage files, or nowhere with salvage=false"),
+                    "leaves them only in kept ranges, or nowhere with salvage=false"),
             "recover NAME --topics TOPICS --from-scratch"),
     STOP_TOPIC(
             "If that was a mistake, " + UndoAdvice.FOR_TOPICS.offer(),
@@ -299,7 +299,7 @@ public enum Remedy {
             "If the leader has changed, move the leadership back and recover the topic",
             new Destructive(
                     "Otherwise push it with --recreate",
-                    "deletes the target's topic and leaves its own records only in salvage files")),
+                    "deletes the target's topic and leaves its own records only in kept ranges")),
     GRANT_WRITE("Add that ACL on the source"),
     REPAIR_OR_STOP(
             "Fix the cause, such as a node that is down. Only if the source is lost, run `kagami mirrors failover NAME --topics TOPICS`"),
@@ -354,12 +354,12 @@ public enum Remedy {
             "Leave it out with --exclude",
             new Destructive(
                     "If the target's topic is obsolete, push this one by its name with --recreate",
-                    "deletes the target's topic and leaves its own records only in salvage files")),
+                    "deletes the target's topic and leaves its own records only in kept ranges")),
     RECREATE_TARGET(
             "Check that this cluster has the copy to keep, and stop the writers on the target",
             new Destructive(
                     "Then run `kagami mirrors push NAME --topics TOPICS --recreate`",
-                    "deletes the target's topic and leaves its own records only in salvage files"),
+                    "deletes the target's topic and leaves its own records only in kept ranges"),
             "push NAME --topics TOPICS --recreate"),
     EXPORT("Copy the topic with `kagami storage export ...`, and push from there"),
     REPAIR_CLEANER(
@@ -398,7 +398,7 @@ public enum Remedy {
             "Run `kagami mirrors failover NAME --topics TOPICS --force`, which restores them here, and then push the topic again",
             new Destructive(
                     "To accept the loss after that failover, run `kagami mirrors restore NAME --topics TOPICS`",
-                    "leaves them only in salvage files, or nowhere with salvage=false"),
+                    "leaves them only in kept ranges, or nowhere with salvage=false"),
             "failover NAME --topics TOPICS --force"),
     CANCEL_HANDOVER(
             "Wait for it, or run `kagami mirrors pause NAME --topics TOPICS` to cancel it."
@@ -419,7 +419,7 @@ public enum Remedy {
     UNDO_EARLIER(
             "If that undo was right, nothing is left to do. Otherwise give an earlier time, or add --force to bring those records back"),
     REVIEW_OR_FORCE_TAIL(
-            "Salvage it without --append, and review the files",
+            "Salvage it without --append, and review the kept records",
             new Destructive("To append it anyway, add --force", "replaces newer values with older ones")),
     CHOOSE_TRANSACTIONS(
             "Add --transactions=skip if they were computed from other topics, or --transactions=append if their producer will not send them again"),

@@ -451,10 +451,10 @@ public enum StatusCode {
     ACCEPT_BLOCKED(DIFFERS, "the change cannot be accepted now: {reason}"),
     ACCEPT_REMOVES(
             DIFFERS,
-            "accepting the configs removes {records} of the present records per topic, possibly without a salvage file"),
+            "accepting the configs removes {records} of the present records per topic, possibly without keeping them"),
     ACCEPT_REMOVES_AT_MOST(
             DIFFERS,
-            "accepting the configs removes up to {records} of the present records per topic, possibly without a salvage file"),
+            "accepting the configs removes up to {records} of the present records per topic, possibly without keeping them"),
     ACCEPT_NOT_COUNTED(DIFFERS, "accepting the configs removes records that could not be counted: {reason}"),
     CONFIGS_DENIED(
             DIFFERS,
@@ -1093,7 +1093,7 @@ public enum StatusCode {
             Remedy.WRITE_LOCAL_TOPIC),
     STOP_OF_RECOPY(
             DIFFERS,
-            "the topic is being recopied and is not known to have caught up; if its previous records were already truncated, `kagami ledger --mirror {mirror}` lists their salvage files",
+            "the topic is being recopied and is not known to have caught up; if its previous records were already truncated, `kagami ledger --mirror {mirror}` shows where they are kept",
             Remedy.FORCE),
     RECOPY_BEGAN(DIFFERS, "a recopy of {topics} began while the command ran", Remedy.REPEAT),
     ALREADY_STOPPED(DIFFERS, "the topic was already stopped at {time}: {receipt}"),
@@ -1167,8 +1167,7 @@ public enum StatusCode {
     UNDO_RUNNING(
             DIFFERS, "another undo of these topics is running; follow it with `kagami mirrors wait NAME {operation}`"),
     UNDO_NO_POINT(DIFFERS, "no point of the backup can be used: {reason}"),
-    UNDO_FILE_UNAVAILABLE(
-            DIFFERS, "the deleted records cannot be read: {reason}", Remedy.UNDO_WITHOUT_FILE),
+    UNDO_FILE_UNAVAILABLE(DIFFERS, "the deleted records cannot be read: {reason}", Remedy.UNDO_WITHOUT_FILE),
     UNDO_SHARES_TRANSACTIONS(TEARS, "the same transactional producers write to {others}", Remedy.SELECT_SHARING_TOPICS),
     UNDO_UNFINISHED(
             DIFFERS,
@@ -1186,7 +1185,7 @@ public enum StatusCode {
             "the source's new topic has {source} partitions and the old one had {destination}, so appended keys may be in other partitions than before"),
     UNDO_TO_POINT(
             DIFFERS,
-            "the topic and its groups return to {time}; later records are removed from it, and saved in salvage files: <{bound} >{records}"),
+            "the topic and its groups return to {time}; later records are removed from it, and kept: <{bound} >{records}"),
     UNDO_WITHOUT_CUT(
             TEARS,
             "if the topic's applications use transactions, those of that time can be partial or be repeated, because the point has no consistent cut"),
@@ -1223,12 +1222,12 @@ public enum StatusCode {
             "the target's own records are salvaged, and then its topic is deleted and created again, because {reason}"),
     PUSH_SALVAGED_EARLIER(
             DIFFERS,
-            "records that only the target had are in unacknowledged salvage files (files: {files})",
+            "records that only the target had are kept, and their ledger entries are not acknowledged (entries: {files})",
             Remedy.READ_LEDGER),
-    PUSH_SALVAGED(DIFFERS, "what only the target had is in salvage files (records: {records})", Remedy.READ_LEDGER),
+    PUSH_SALVAGED(DIFFERS, "what only the target had is kept on this cluster (records: {records})", Remedy.READ_LEDGER),
     PUSH_BACKED_UP(
             DIFFERS,
-            "the tail that was already saved has a second copy in TAIL_BACKUP files (records: {records}); append it only from its TAIL_SALVAGED or TARGET_SALVAGED files",
+            "the tail that was already saved has a second copy under TAIL_BACKUP entries (records: {records}); append only what its TAIL_SALVAGED or TARGET_SALVAGED entries name",
             Remedy.READ_LEDGER),
     PUSH_ADDS_PARTITIONS(DIFFERS, "the target's topic grows from {target} to {partitions} partitions"),
     PUSH_BACKLOG(DIFFERS, "offsets to push: {offsets}, with about {megabytes} MB"),

@@ -33,12 +33,12 @@ import picocli.CommandLine.Parameters;
         customSynopsis = "kagami mirrors accept [NAME] --topics TOPICS [OPTIONS]",
         description = {
             "Finish an intended change, and delete the records kept for it.",
-            "'kagami mirrors kept' lists them. Without NAME, delete the salvage",
-            "files that belong to no mirror."
+            "'kagami mirrors kept' lists them. Without NAME, delete the kept",
+            "records that belong to no mirror."
         },
         footer = {
             "  kagami mirrors accept prod --topics orders --dry-run",
-            "  kagami mirrors accept prod --topics orders"
+            "  kagami mirrors accept prod --topics orders --cause UNDONE"
         })
 public final class AcceptAction extends MirrorAction {
     @Parameters(index = "0", arity = "0..1", paramLabel = MIRROR_LABEL)
@@ -46,6 +46,13 @@ public final class AcceptAction extends MirrorAction {
 
     @Mixin
     private TopicOptions selection;
+
+    @Option(
+            names = "--cause",
+            paramLabel = "CAUSE",
+            split = ",",
+            description = "Accept only the rows with these causes, such as UNDONE.")
+    private List<KeptItem.Cause> causes;
 
     @Option(names = "--dry-run", description = "Preview the result and change nothing.")
     private boolean dryRun;
@@ -65,6 +72,10 @@ public final class AcceptAction extends MirrorAction {
             list = KeptList.read(wire, Objects.requireNonNullElse(mirror, ""), selection);
         }
         list.warnings().forEach(this::printNote);
+        return accept(causes == null ? list : list.only(causes));
+    }
+
+    private int accept(KeptList list) {
         // An obstacle can end before the request arrives, so a request without --yes is always confirmed first.
         boolean futile = !yes && list.items().stream().allMatch(item -> item.obstacle() != null);
         if (dryRun || futile || list.items().isEmpty()) {

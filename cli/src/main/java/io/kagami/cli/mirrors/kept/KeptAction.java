@@ -28,7 +28,7 @@ import picocli.CommandLine.Parameters;
         customSynopsis = "kagami mirrors kept [NAME] [--topics TOPICS] [OPTIONS]",
         description = {
             "List what this cluster keeps and the source no longer has.",
-            "Without NAME, list the salvage files that belong to no mirror.",
+            "Without NAME, list the kept records that belong to no mirror.",
             "Exits with 1 if a node does not respond."
         },
         footer = {"  kagami mirrors kept prod", "  kagami mirrors kept prod --topics orders --json"})
@@ -55,7 +55,7 @@ public final class KeptAction extends MirrorAction {
             printJson(list.json());
         } else {
             print(list.lines(screen));
-            for (List<String> advice : List.of(unfinishedUndos(list), undoneFiles(list), decision(list))) {
+            for (List<String> advice : List.of(unfinishedUndos(list), reading(list), decision(list))) {
                 if (!advice.isEmpty()) {
                     print(List.of(""));
                     print(advice.stream().map(TerminalText::escape).toList());
@@ -75,16 +75,25 @@ public final class KeptAction extends MirrorAction {
                         command(list, "undo", topics));
     }
 
-    private List<String> undoneFiles(KeptList list) {
-        List<String> topics = list.topicsWith(Cause.UNDONE);
-        if (topics.isEmpty()) {
+    /** A row can have a range for each partition, so only a single one is named. */
+    private List<String> reading(KeptList list) {
+        List<KeptItem> rows =
+                list.items().stream().filter(item -> !item.ranges().isEmpty()).toList();
+        if (rows.isEmpty()) {
             return List.of();
         }
-        String ofMirror = list.mirror().isEmpty() ? "" : " " + CommandText.quoted("--mirror=" + list.mirror());
+        KeptItem example = rows.getFirst();
+        String read = INDENT + suggest("salvage read " + example.ranges().getFirst());
+        if (rows.size() == 1 && example.ranges().size() == 1) {
+            return List.of("To read the kept range of " + example.topic() + ":", read);
+        }
+        boolean oneTopic = rows.stream().allMatch(item -> item.topic().equals(example.topic()));
         return List.of(
-                "To find the nodes and files with the records that an undo has removed:",
-                INDENT + suggest("ledger --verbose --topics=" + patterns(topics) + ofMirror),
-                "To read a file, run 'kagami salvage read FILE' on its node.");
+                "To list the IDs of the kept ranges, and to read one:",
+                INDENT
+                        + suggest("salvage list"
+                                + (oneTopic ? " " + CommandText.quoted("--topic=" + example.topic()) : "")),
+                read);
     }
 
     /** It names one topic, because each needs its own decision. Of the undoable ones, a recreated topic comes first, because it cannot wait. */
@@ -114,6 +123,14 @@ public final class KeptAction extends MirrorAction {
         if (!blocked.contains(example.topic())) {
             lines.addAll(List.of(
                     "If you do not need the kept records, delete them permanently:", command(list, "accept", topic)));
+            List<String> causes = open.stream()
+                    .filter(item -> item.topic().equals(example.topic()))
+                    .map(item -> item.cause().name())
+                    .toList();
+            if (causes.size() > 1) {
+                lines.addAll(
+                        screen.fit("To delete only one row, add --cause " + String.join(" or --cause ", causes) + "."));
+            }
         }
         return lines;
     }

@@ -6,22 +6,26 @@ import io.kagami.cli.view.NoticeJson;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.Table;
+import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.ListKeptRecordsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.records.KeptId;
 import io.kagami.protocol.status.KeptItem;
 import io.kagami.protocol.status.Notice;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * The kept items as a table and as JSON.
  *
- * @param mirror empty for the salvage files that belong to no mirror
+ * @param mirror empty for the kept records that belong to no mirror
  * @param allTopics whether no option has selected topics
  */
 record KeptList(String mirror, boolean allTopics, List<KeptItem> items, List<Notice> gaps) {
@@ -42,6 +46,29 @@ record KeptList(String mirror, boolean allTopics, List<KeptItem> items, List<Not
                 response.gaps());
     }
 
+    /** @throws Refused if that leaves no row, or a part of what a topic keeps in its log */
+    KeptList only(List<KeptItem.Cause> causes) {
+        List<KeptItem> chosen =
+                items.stream().filter(item -> causes.contains(item.cause())).toList();
+        if (chosen.isEmpty() && !items.isEmpty()) {
+            throw new Refused("Nothing was changed, because no row has that cause. These topics have "
+                    + items.stream().map(item -> item.cause().name()).distinct().collect(Collectors.joining(", "))
+                    + ".");
+        }
+        Set<String> changedLogs = chosen.stream()
+                .filter(item -> item.cause().isInLog())
+                .map(KeptItem::topic)
+                .collect(Collectors.toSet());
+        for (KeptItem item : items) {
+            if (item.cause().isInLog() && changedLogs.contains(item.topic()) && !causes.contains(item.cause())) {
+                throw new Refused(
+                        "Nothing was changed, because that can also remove the " + item.cause() + " records of "
+                                + Printable.text(item.topic()) + ". To accept both, add --cause " + item.cause() + ".");
+            }
+        }
+        return new KeptList(mirror, allTopics, chosen, gaps);
+    }
+
     /** The arguments that name the mirror in a suggested command. */
     List<String> positionals() {
         return mirror.isEmpty() ? List.of() : List.of(mirror);
@@ -57,7 +84,7 @@ record KeptList(String mirror, boolean allTopics, List<KeptItem> items, List<Not
     List<String> lines(Screen screen) {
         if (items.isEmpty()) {
             String none = mirror.isEmpty()
-                    ? "No selected salvage file is without a mirror. To list what a mirror keeps, give its name."
+                    ? "No selected kept record is without a mirror. To list what a mirror keeps, give its name."
                     : "Mirror " + mirror + " keeps no records" + (allTopics ? "" : " of these topics")
                             + " that its source has removed.";
             return screen.fit(gaps.isEmpty() ? none : "Nothing was found on the nodes that have responded.");
@@ -112,6 +139,7 @@ record KeptList(String mirror, boolean allTopics, List<KeptItem> items, List<Not
         Map<String, Object> map = new LinkedHashMap<>();
         map.put("topic", item.topic());
         map.put("cause", item.cause().name());
+        map.put("ranges", item.ranges().stream().map(KeptId::toString).toList());
         map.put("records", Json.known(item.records()));
         map.put("exact", item.exact());
         map.put("bytes", Json.known(item.bytes()));

@@ -143,7 +143,7 @@ public final class RecoverAction extends TopicsAction {
                 .map(causes -> " It removes " + (has(causes, StatusCode.ACCEPT_REMOVES_AT_MOST) ? "up to " : "")
                         + Numbers.count(total(causes, StatusCode.ACCEPT_REMOVES, "records")
                                 + total(causes, StatusCode.ACCEPT_REMOVES_AT_MOST, "records"))
-                        + " of the present records, possibly without a salvage file.")
+                        + " of the present records, possibly without keeping them.")
                 .orElse(NOT_COUNTED);
     }
 

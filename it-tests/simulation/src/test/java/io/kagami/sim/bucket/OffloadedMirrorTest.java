@@ -6,11 +6,9 @@ import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.metadata.core.ObjectKey;
-import io.kagami.cli.CliAccess;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.protocol.ledger.LedgerEntry;
-import io.kagami.protocol.ledger.Salvaged;
 import io.kagami.protocol.status.KeptItem;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.Seeds;
@@ -20,10 +18,7 @@ import io.kagami.sim.runtime.Threshold;
 import io.kagami.sim.source.Target;
 import io.kagami.sim.source.TransactionalId;
 import io.kagami.sim.source.Transactions;
-import io.kagami.sim.world.MachineProcess;
-import io.kagami.sim.world.Node;
 import io.kagami.sim.world.World;
-import java.io.StringWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,20 +52,14 @@ class OffloadedMirrorTest {
                 .orElseThrow();
     }
 
-    /** Runs {@code kagami salvage} on the node that has the file. */
+    /** Runs {@code kagami salvage}, which needs no access to the bucket. */
     private static CliResult salvage(OffloadWorld o, String line) {
-        Salvaged file = salvaged(o).salvaged();
-        StringWriter out = new StringWriter();
-        StringWriter err = new StringWriter();
-        MachineProcess cli = o.world.node(file.broker()).machine().newProcess("cli");
-        int exitCode = cli.call(
-                () -> CliAccess.run(out, err, ("salvage " + line.replace("FILE", file.path())).split(" ", -1)));
-        cli.kill();
-        return new CliResult(exitCode, out.toString(), err.toString());
+        return o.mirror.operator.cli(
+                ("salvage " + line.replace("ID", salvaged(o).salvaged().path())).split(" ", -1));
     }
 
     private static List<Long> salvagedOffsets(OffloadWorld o) {
-        CliResult read = salvage(o, "read FILE --base64 --server-config " + Node.CONFIG);
+        CliResult read = salvage(o, "read ID --base64");
         assertThat(read.exitCode()).as(read.err()).isZero();
         return read.out()
                 .lines()
@@ -125,17 +114,12 @@ class OffloadedMirrorTest {
             // The spare keeps the records.
             pins(o).forEach(o.bucket::lose);
             o.mirror.run(5_000);
-            assertThat(salvagedOffsets(o)).isEqualTo(recordsBelow(43));
-            assertThat(salvage(o, "read FILE").exitCode()).isEqualTo(pinned ? 1 : 0);
-            CliResult list = salvage(
-                    o, "list --json --dir " + o.world.nodes().get(0).settings().get("log.dirs"));
-            assertThat(list.exitCode()).isZero();
-            assertThat(list.out().contains("\"pin\"")).isEqualTo(pinned);
+            assertThat(salvagedOffsets(o)).isEqualTo(recordsBelow(42));
+            assertThat(salvage(o, "list --json").out())
+                    .contains(salvaged(o).salvaged().path());
+
             o.mirror.applications.admin.createTopic("recovered", 1, 1, Map.of());
-            CliResult produce = salvage(
-                    o,
-                    "produce FILE --topic recovered --yes --server-config " + Node.CONFIG + " --bootstrap-server "
-                            + o.world.nodes().get(0).address(Node.PORT));
+            CliResult produce = salvage(o, "produce ID --topic recovered --yes");
             assertThat(produce.exitCode()).as(produce.err()).isZero();
             int aborted = 4;
             assertThat(o.mirror.applications.countCommitted(new TopicPartition("recovered", 0)))
@@ -165,7 +149,7 @@ class OffloadedMirrorTest {
     }
 
     @Test
-    void aPinnedFileWithoutItsChunksFailsInsteadOfOmittingThem() {
+    void aPinnedRangeWithoutItsChunksFailsInsteadOfOmittingThem() {
         simulate(1, o -> {
             pinEverySalvage(o);
 
@@ -175,10 +159,10 @@ class OffloadedMirrorTest {
             o.bucket.keys().stream()
                     .filter(key -> ObjectKey.parse(key).isPresent())
                     .forEach(o.bucket::corrupt);
-            assertThat(salvage(o, "read FILE --server-config " + Node.CONFIG).exitCode())
-                    .isEqualTo(1);
-            assertThat(salvage(o, "read FILE --server-config /absent").exitCode())
-                    .isEqualTo(1);
+            o.mirror.restartAll();
+            CliResult read = salvage(o, "read ID");
+            assertThat(read.exitCode()).isEqualTo(1);
+            assertThat(read.out()).isEmpty();
         });
     }
 
@@ -198,12 +182,19 @@ class OffloadedMirrorTest {
     }
 
     @Test
-    void anOrdinaryPurgeNeedsNoBucket() {
+    void anOrdinaryPurgeWaitsForTheBucketAndIsKeptWithoutAnEntry() {
         simulate(1, o -> {
             o.setBucket(SimBucket.Result.OUTAGE);
             o.mirror.source.groups.commit("billing", TOPIC, 0, 40, -1);
             o.source.trim(40);
+            o.mirror.run(20_000);
+            assertThat(o.mirror.log(TOPIC, 0).start()).isZero();
+
+            o.setBucket(SimBucket.Result.SUCCESS);
             awaitStart(o);
+            assertThat(o.mirror.operator.kept("all").items())
+                    .extracting(KeptItem::cause)
+                    .containsExactly(KeptItem.Cause.PURGED);
             assertThat(o.mirror.ledger()).isEmpty();
         });
     }
@@ -306,10 +297,11 @@ class OffloadedMirrorTest {
                     Recovered copy = new Recovered(world, "copy", o.settings)
                             .open(o.bucket.awaitPoint(), lazy ? new String[0] : new String[] {"--download"});
                     o.mirror.run(10_000);
-                    o.mirror.operator.via(copy.node, () -> assertThat(
-                                    o.mirror.operator.check(".*").findings())
-                            .filteredOn(found -> found.notice().is(StatusCode.OFFLOADED_BEYOND_CUT))
-                            .hasSize(lazy ? 1 : 0));
+                    o.mirror.operator.via(
+                            copy.node,
+                            () -> assertThat(o.mirror.operator.check(".*").findings())
+                                    .filteredOn(found -> found.notice().is(StatusCode.OFFLOADED_BEYOND_CUT))
+                                    .hasSize(lazy ? 1 : 0));
                 }));
     }
 

@@ -308,9 +308,11 @@ public final class Operator {
         return cli(machine, arguments);
     }
 
-    /** Appends the entry's salvage file to its topic, from the node that has the file. */
+    /** Appends the entry's kept records to its topic. A salvage file is produced on its node. */
     public CliResult produceSalvaged(LedgerEntry entry) {
-        Machine host = world.node(entry.salvaged().broker()).machine();
+        Machine host = entry.salvaged().keptId().isPresent()
+                ? machine
+                : world.node(entry.salvaged().broker()).machine();
         return cli(host, "salvage", "produce", entry.salvaged().path(), "--topic", entry.topic(), "--yes");
     }
 

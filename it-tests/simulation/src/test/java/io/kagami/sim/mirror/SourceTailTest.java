@@ -9,17 +9,11 @@ import io.kagami.mirror.core.Phase;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.ledger.LedgerEntry;
-import io.kagami.protocol.records.SalvageName;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.cut.StopKiller;
-import io.kagami.sim.disk.SimFileSystem;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.source.Target;
 import io.kagami.sim.world.Node;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +21,6 @@ import java.util.Objects;
 import java.util.stream.LongStream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
-import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.resource.ResourceType;
@@ -106,7 +99,7 @@ class SourceTailTest {
         return result.json();
     }
 
-    /** The offsets in the ledger's files, in the ledger's order. */
+    /** The offsets that the ledger's entries keep, in the ledger's order. */
     private List<Long> saved(int partition) {
         return saved(LedgerEntry.Kind.TAIL_SALVAGED, partition);
     }
@@ -115,15 +108,9 @@ class SourceTailTest {
         List<Long> offsets = new ArrayList<>();
         for (LedgerEntry entry : world.operator.ledger()) {
             if (entry.kind() == kind && entry.partition() == partition) {
-                try (SimFileSystem files =
-                        world.world.node(entry.salvaged().broker()).machine().files()) {
-                    MemoryRecords file = MemoryRecords.readableRecords(ByteBuffer.wrap(
-                            Files.readAllBytes(files.getPath(entry.salvaged().path()))));
-                    assertThat(file.batches()).noneMatch(RecordBatch::isTransactional);
-                    file.records().forEach(record -> offsets.add(record.offset()));
-                } catch (IOException e) {
-                    throw new UncheckedIOException(e);
-                }
+                List<RecordBatch> batches = world.world.salvaged(entry);
+                assertThat(batches).noneMatch(RecordBatch::isTransactional);
+                batches.forEach(batch -> batch.forEach(record -> offsets.add(record.offset())));
             }
         }
         return offsets;
@@ -316,7 +303,7 @@ class SourceTailTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     @Tag("full")
-    void aFileThatRepeatsRecordsOfAnotherNodeIsProducedThere(boolean compacts) {
+    void aTailThatRepeatsRecordsOfAnotherLeaderIsAppendedOnce(boolean compacts) {
         simulate(3, () -> {
             mirror();
             failOver();
@@ -332,9 +319,12 @@ class SourceTailTest {
 
             List<?> files = (List<?>) salvageByCli().get("files");
             assertThat(files).hasSize(2);
-            Map<?, ?> first = (Map<?, ?>) files.get(0);
-            Map<?, ?> copy = (Map<?, ?>) ((Map<?, ?>) files.get(1)).get("copyTo");
-            assertThat(copy.get("broker")).isEqualTo(first.get("broker"));
+            int before = world.applications.countCommitted(new TopicPartition("t0", 0));
+            for (LedgerEntry entry : world.operator.ledger()) {
+                assertThat(world.operator.produceSalvaged(entry).exitCode()).isZero();
+            }
+            assertThat(world.applications.countCommitted(new TopicPartition("t0", 0)))
+                    .isEqualTo(before + 5);
             assertThat(salvageByCli().get("files")).isEqualTo(files);
             assertTail(0);
         });
@@ -501,18 +491,12 @@ class SourceTailTest {
             assertTail(3);
 
             assertThat(codes(ok(world.operator.push("t0", Permit.RECREATE))))
-                    .contains(StatusCode.PUSH_BACKED_UP, StatusCode.PUSH_SALVAGED);
-            assertThat(saved(LedgerEntry.Kind.TAIL_BACKUP, 0))
-                    .containsExactly(5L, 6L, 7L)
-                    .isEqualTo(saved(0));
+                    .contains(StatusCode.PUSH_SALVAGED)
+                    .doesNotContain(StatusCode.PUSH_BACKED_UP);
+            assertThat(saved(LedgerEntry.Kind.TAIL_BACKUP, 0)).isEmpty();
+            assertThat(saved(0)).containsExactly(5L, 6L, 7L);
             assertThat(saved(LedgerEntry.Kind.TARGET_SALVAGED, 0)).containsExactly(8L, 9L);
             assertThat(saved(LedgerEntry.Kind.TARGET_SALVAGED, 1)).containsExactly(5L);
-            assertThat(world.operator.ledger())
-                    .filteredOn(
-                            entry -> SalvageName.parse(entry.salvaged().path().replaceAll(".*/", ""))
-                                    .backup())
-                    .extracting(LedgerEntry::kind)
-                    .containsExactly(LedgerEntry.Kind.TAIL_BACKUP);
             assertThat(world.operator.status("t0", 0).sourceOffset()).isEqualTo(-1);
         });
     }
@@ -553,7 +537,7 @@ class SourceTailTest {
 
     @Test
     @Tag("full")
-    void aPushThatIsRepeatedOnAnotherLeaderOnlyBacksUpTheFirstFile() {
+    void aPushThatIsRepeatedOnAnotherLeaderSavesOnlyTheRest() {
         simulate(3, () -> {
             mirror();
             failOver();
@@ -563,7 +547,7 @@ class SourceTailTest {
 
             ok(world.operator.push("t0", Permit.RECREATE));
             assertThat(saved(LedgerEntry.Kind.TARGET_SALVAGED, 0)).containsExactly(5L, 6L, 7L, 8L);
-            assertThat(saved(LedgerEntry.Kind.TAIL_BACKUP, 0)).containsExactly(5L, 6L, 7L);
+            assertThat(saved(LedgerEntry.Kind.TAIL_BACKUP, 0)).isEmpty();
         });
     }
 
@@ -584,14 +568,13 @@ class SourceTailTest {
     }
 
     @Test
-    void aPushOnlyBacksUpAFileWhoseProgressWasLost() {
+    void aPushSkipsARangeWhoseProgressWasLost() {
         simulate(1, () -> {
             salvageUntilKilled();
 
             ok(world.operator.push("t0", Permit.RECREATE));
-            assertThat(saved(LedgerEntry.Kind.TAIL_BACKUP, 0))
-                    .containsExactly(5L, 6L)
-                    .isEqualTo(saved(0));
+            assertThat(saved(LedgerEntry.Kind.TAIL_BACKUP, 0)).isEmpty();
+            assertThat(saved(0)).containsExactly(5L, 6L);
             assertThat(saved(LedgerEntry.Kind.TARGET_SALVAGED, 0)).containsExactly(7L);
         });
     }
@@ -625,6 +608,28 @@ class SourceTailTest {
             ok(world.operator.push("t0", Permit.RECREATE));
             assertThat(saved(LedgerEntry.Kind.TAIL_BACKUP, 0)).isEmpty();
             assertThat(saved(LedgerEntry.Kind.TARGET_SALVAGED, 0)).hasSize(8);
+        });
+    }
+
+    @Test
+    void aPushBacksUpSavedOffsetsThatNoRangeIsKnownToHaveAndTheBackupIsNotProduced() {
+        simulate(1, () -> {
+            mirror();
+            failOver();
+            write(0, 3);
+            assertThat(world.operator
+                            .cli("mirrors", "salvage", "m", "--topics", "t0", "--append", "--yes")
+                            .exitCode())
+                    .isZero();
+            assertThat(codes(ok(world.operator.push("t0", Permit.RECREATE)))).contains(StatusCode.PUSH_BACKED_UP);
+            assertThat(saved(LedgerEntry.Kind.TAIL_BACKUP, 0)).containsExactly(5L, 6L, 7L);
+
+            long end = world.log("t0", 0).end();
+            assertThat(world.operator
+                            .produceSalvaged(world.operator.ledger().getLast())
+                            .exitCode())
+                    .isZero();
+            assertThat(world.log("t0", 0).end()).isEqualTo(end);
         });
     }
 }
