@@ -145,15 +145,20 @@ final class FileImport {
             Map<String, List<LedgerEntry>> byPath = all.stream()
                     .map(FileEntry::entry)
                     .filter(entry -> entry.salvaged().broker() == cluster.nodeId())
-                    .collect(Collectors.groupingBy(entry -> entry.salvaged().path()));
+                    .collect(Collectors.groupingBy(entry -> inSalvageDirectory(entry.salvaged().path())));
             CompletableFuture<Void> done = completedFuture(null);
             for (Located file : due) {
                 done = done.thenCompose(previous -> Flow.attempt(
-                                () -> importIfReady(file, byPath.getOrDefault(file.path(), List.of())))
+                                () -> importIfReady(file, byPath.getOrDefault(inSalvageDirectory(file.path()), List.of())))
                         .exceptionally(failure -> onFailure(file, failure)));
             }
             return done;
         });
+    }
+
+    /** The log directory may have moved since an entry has named the file. */
+    private static String inSalvageDirectory(String path) {
+        return path.substring(path.lastIndexOf('/', path.lastIndexOf('/') - 1) + 1);
     }
 
     private Void onFailure(Located file, Throwable failure) {
