@@ -145,11 +145,12 @@ final class FileImport {
             Map<String, List<LedgerEntry>> byPath = all.stream()
                     .map(FileEntry::entry)
                     .filter(entry -> entry.salvaged().broker() == cluster.nodeId())
-                    .collect(Collectors.groupingBy(entry -> inSalvageDirectory(entry.salvaged().path())));
+                    .collect(Collectors.groupingBy(
+                            entry -> inSalvageDirectory(entry.salvaged().path())));
             CompletableFuture<Void> done = completedFuture(null);
             for (Located file : due) {
-                done = done.thenCompose(previous -> Flow.attempt(
-                                () -> importIfReady(file, byPath.getOrDefault(inSalvageDirectory(file.path()), List.of())))
+                done = done.thenCompose(previous -> Flow.attempt(() ->
+                                importIfReady(file, byPath.getOrDefault(inSalvageDirectory(file.path()), List.of())))
                         .exceptionally(failure -> onFailure(file, failure)));
             }
             return done;
