@@ -119,6 +119,8 @@
     <jdk.jvm>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</jdk.jvm>
     <!-- except in the simulation, test JVMs are too short-lived to repay the optimizing compiler -->
     <test.jvm>-XX:TieredStopAtLevel=1</test.jvm>
+    <!-- Tests block in the common pool, which has a single thread on two cores. -->
+    <pool.jvm>-Djava.util.concurrent.ForkJoinPool.common.parallelism=32</pool.jvm>
     <pages.jvm></pages.jvm>
     <!-- tracks every buffer, but does not record a stack trace for each read and write -->
     <leak.detection>-Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.acquireAndReleaseOnly=true</leak.detection>
@@ -269,7 +271,7 @@
           <configuration>
             <!-- seeds are fixed, so jqwik needs no database of failures, which several JVMs would write.
                  Surefire can report success for a JVM that ran out of memory and skipped its remaining classes, unless that JVM exits. -->
-            <argLine>${coverage.jvm} ${chronicle.jvm} ${jdk.jvm} -XX:+UseSerialGC -XX:+ExitOnOutOfMemoryError ${pages.jvm} ${test.jvm} ${module.jvm} ${leak.detection} -Dtest.full=${test.full} -Djqwik.database=</argLine>
+            <argLine>${coverage.jvm} ${chronicle.jvm} ${jdk.jvm} -XX:+UseSerialGC -XX:+ExitOnOutOfMemoryError ${pages.jvm} ${test.jvm} ${pool.jvm} ${module.jvm} ${leak.detection} -Dtest.full=${test.full} -Djqwik.database=</argLine>
             <excludedGroups>${test.excluded.tags}</excludedGroups>
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>true</redirectTestOutputToFile>

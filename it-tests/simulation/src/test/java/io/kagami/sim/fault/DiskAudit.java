@@ -137,9 +137,9 @@ public final class DiskAudit {
             String what = partition + " on " + node + " and on " + first;
             List<RecordBatch> batches = read(node, partition, start, view);
             expectEqual(
-                    what,
-                    List.of(view.endOffset(), Math.max(start, view.lastStableOffset())),
-                    List.of(views.get(first).endOffset(), Math.max(start, stable)));
+what,
+List.of("end " + view.endOffset(), "stable " + Math.max(start, view.lastStableOffset())),
+List.of("end " + views.get(first).endOffset(), "stable " + Math.max(start, stable)));
             expectEqual(what, shown(ReadCommitted.visible(batches), start, stable, compacted), expected);
             if (!compacted) {
                 expectEqual(what, batches, reference);

@@ -265,6 +265,7 @@ class MirrorLoopTest {
                             .notices())
                     .singleElement()
                     .matches(notice(StatusCode.UPSTREAM_BEHIND, "state", Phase.PAUSED));
+            third.world.sleep(3000);
             assertThat(sites.get(3).findings()).isEmpty();
         });
     }

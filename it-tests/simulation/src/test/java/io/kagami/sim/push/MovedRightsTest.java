@@ -175,6 +175,8 @@ class MovedRightsTest {
         simulate(world -> {
             Acl allow = prefixed(AclOperation.READ, ALLOW);
             move(world, false, allow, prefixed(AclOperation.READ, DENY));
+            // The handover must begin before the next periodic sync drops the DENY on this cluster too.
+            world.awaitPushed();
             world.source.acls = new DescribeAclsResponseData().setResources(AclMessages.resources(List.of(allow)));
 
             assertThat(refusal(world.operator.handOver(TOPIC, HANDOVER_MS))).contains(StatusCode.PUSH_TARGET_OPEN);
