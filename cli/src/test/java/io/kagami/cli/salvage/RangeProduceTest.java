@@ -29,6 +29,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -233,8 +234,7 @@ class RangeProduceTest {
     @Test
     void aFileThatIsImportedMeanwhileGetsNoFurtherWrite(@TempDir Path directory) throws IOException {
         Path file = Files.createDirectory(directory.resolve("other-0")).resolve("saved.batches");
-        try (var out = Files.newByteChannel(
-                file, java.nio.file.StandardOpenOption.CREATE, java.nio.file.StandardOpenOption.WRITE)) {
+        try (var out = Files.newByteChannel(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
             for (ByteBuffer batch : batches.values()) {
                 out.write(batch);
             }

@@ -5,7 +5,6 @@ import io.kagami.mirror.ports.SavedRanges.Located;
 import io.kagami.protocol.MirrorMessages.JournalPiece;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -61,9 +60,10 @@ final class JournalImport {
     private void copy(Path path, long size, String name, MirrorPartition origin) {
         long position = 0;
         long offset = 0;
-        for (List<JournalPiece> pieces;
-                !(pieces = journals.read(origin, offset).join().pieces()).isEmpty(); ) {
-            for (JournalPiece piece : pieces) {
+        for (long endOffset = 1; offset < endOffset; ) {
+            ProduceJournals.Page page = journals.read(origin, offset).join();
+            endOffset = page.pieces().isEmpty() ? offset : page.endOffset();
+            for (JournalPiece piece : page.pieces()) {
                 position = piece.journal().equals(name)
                         ? piece.position() + piece.bytes().remaining()
                         : position;

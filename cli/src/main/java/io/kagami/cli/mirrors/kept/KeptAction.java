@@ -132,7 +132,7 @@ public final class KeptAction extends MirrorAction {
                         screen.fit("To delete only one row, add --cause " + String.join(" or --cause ", causes) + "."));
             }
         }
-        return lines;
+        return List.copyOf(lines);
     }
 
     private String command(KeptList list, String subcommand, List<String> topics) {
