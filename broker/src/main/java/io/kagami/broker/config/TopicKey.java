@@ -277,6 +277,12 @@ public enum TopicKey {
             null,
             any(ConfigDef.Type.STRING),
             "Set by a mirror: the source's min.insync.replicas, for a push or an undo that creates the topic again."),
+    MIRROR_SOURCE_REPLICAS(
+            RetentionRules.SOURCE_REPLICAS,
+            null,
+            null,
+            ints(1),
+            "Set by a mirror: the source's replication factor, for a push or an undo that creates the topic again."),
     MIRROR_SOURCE_CONFIGS(
             RetentionRules.SOURCE_CONFIGS,
             null,

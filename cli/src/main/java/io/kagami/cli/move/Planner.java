@@ -337,7 +337,7 @@ final class Planner {
         }
     }
 
-    /** Empty if the node can create the topic, which knows neither the source's replication factor nor the configs that depend on it. */
+    /** Empty if the node would create the same topic. */
     static Optional<NewTopic> creation(SourceTopic topic, int replicas, int defaultReplicas) {
         Map<String, String> configs = new TreeMap<>();
         int minIsr = Math.min(replicas, Integer.parseInt(topic.configs().getOrDefault(MIN_ISR, "1")));

@@ -106,7 +106,8 @@ public final class SourceCluster {
         static final Leader NONE = new Leader(-1, -1);
     }
 
-    private record Topic(Uuid id, Map<Integer, Leader> leaders) {}
+    /** @param replicas 0 unless the last response has shown the topic */
+    private record Topic(Uuid id, Map<Integer, Leader> leaders, int replicas) {}
 
     /** A leader epoch below the known one, and since when metadata has reported only lower ones. */
     private record EpochRegression(Leader reported, long sinceMs) {}
@@ -345,6 +346,7 @@ public final class SourceCluster {
     private void learn(ClusterMetadata.Topic topic) {
         faults.onResponse(AclOperation.DESCRIBE, topic.name(), topic.errorCode());
         if (topic.errorCode() != 0) {
+            topics.computeIfPresent(topic.name(), (name, last) -> new Topic(last.id(), last.leaders(), 0));
             return;
         }
         Topic before = topics.get(topic.name());
@@ -367,7 +369,7 @@ public final class SourceCluster {
                 lower.remove(info.partition());
             }
         }
-        topics.put(topic.name(), new Topic(topic.topicId(), leaders));
+        topics.put(topic.name(), new Topic(topic.topicId(), leaders, topic.replicas()));
     }
 
     /** Checks a reported cluster id against the pinned one. Null passes. */
@@ -499,6 +501,11 @@ public final class SourceCluster {
     /** The partition count in the last metadata; 0 if the topic is unknown. */
     public int partitions(String topic) {
         return knows(topic) ? topics.get(topic).leaders().size() : 0;
+    }
+
+    /** The replication factor in the last metadata; 0 if that has not shown the topic. */
+    public int replicas(String topic) {
+        return knows(topic) ? topics.get(topic).replicas() : 0;
     }
 
     /** Time since the last response of any broker, or {@link Long#MAX_VALUE} before the first. */

@@ -74,6 +74,12 @@ public final class SourceConfigs {
         return result == null ? StartOffsets.NONE : result.starts();
     }
 
+    /** The replication factor of the source's topic; 0 if it is unknown, or if that is no longer the mirrored topic. */
+    public int replicas(String topic) {
+        boolean recreated = mirror.cluster().topic(topic).filter(local -> !source.same(SourceKey.of(local, 0))).isPresent();
+        return recreated ? 0 : source.replicas(topic);
+    }
+
     /** Whether the last response for the topic was an authorization failure. */
     public boolean isDenied(String topic) {
         LastRead result = results.get(topic);

@@ -19,8 +19,15 @@ public record ClusterMetadata(
         Map<String, Topic> topics,
         boolean reliableEpochs) {
 
-    /** @param topicId {@link Uuid#ZERO_UUID} when the broker has no ids */
-    public record Topic(String name, Uuid topicId, boolean internal, short errorCode, List<PartitionInfo> partitions) {}
+    /**
+     * @param topicId {@link Uuid#ZERO_UUID} when the broker has no ids
+     * @param replicas the fewest of any partition, because a reassignment adds some for a while; 0 when unknown
+     */
+    public record Topic(String name, Uuid topicId, boolean internal, short errorCode, List<PartitionInfo> partitions, int replicas) {
+        public Topic(String name, Uuid topicId, boolean internal, short errorCode, List<PartitionInfo> partitions) {
+            this(name, topicId, internal, errorCode, partitions, 0);
+        }
+    }
 
     /** @param leaderEpoch -1 when unknown; leader -1 when there is none */
     public record PartitionInfo(int partition, short errorCode, int leader, int leaderEpoch) {}

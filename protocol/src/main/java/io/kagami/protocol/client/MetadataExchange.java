@@ -95,6 +95,7 @@ public final class MetadataExchange {
             partitions.add(new PartitionInfo(
                     partition.partitionIndex(), partition.errorCode(), partition.leaderId(), partition.leaderEpoch()));
         }
-        return new Topic(topic.name(), topic.topicId(), topic.isInternal(), topic.errorCode(), List.copyOf(partitions));
+        int replicas = topic.partitions().stream().mapToInt(partition -> partition.replicaNodes().size()).min().orElse(0);
+        return new Topic(topic.name(), topic.topicId(), topic.isInternal(), topic.errorCode(), List.copyOf(partitions), replicas);
     }
 }

@@ -368,6 +368,7 @@ public enum Remedy {
                     "To use markers instead, end the push with --off, and run `kagami mirrors push NAME --topics TOPICS --recreate` while the cleaner is off",
                     "deletes the target's topic")),
     ALLOW_ON_TARGET("Add these ACLs on the target", "recover NAME --topics TOPICS"),
+    START_BROKERS("Start the missing brokers. To accept fewer replicas, lower the config mirror.source.replication.factor of Kagami's topic with `kagami configs alter ...`"),
     ALLOW_TARGET_CONFIGS(
             "Allow that in the target's policy, or give the topic a value that the target accepts. If only the policy for new topics refuses it, create the topic on the target first"),
     TIER_TARGET(

@@ -1149,7 +1149,7 @@ public enum StatusCode {
     // The plan of a push
     PUSH_CREATES(
             DIFFERS,
-            "the topic is created< on the {side}> (partitions: {partitions}, replication factor: {replicas})< with {configs}>"),
+            "the topic is created< on the {side}> (partitions: {partitions}, replication factor: {replicas})< with {configs}><; the target has too few brokers for the source's factor of {former}>"),
     PUSH_ORIGIN(DIFFERS, "this cluster's topic has not come from the target, but was {origin}"),
     UNDO_NOTHING(DIFFERS, "Kagami keeps nothing that the source's topic has lost", Remedy.UNDO_TO_POINT),
     UNDO_OF_STOPPED(
@@ -1202,7 +1202,7 @@ public enum StatusCode {
             "Kagami saves deleted records only if a group has not read them, and has saved none of the partitions {partitions}; if those have lost records too, undo with --to"),
     UNDO_LACKS_SETTINGS(
             DIFFERS,
-            "Kagami does not know the old topic's replication factor or excluded configs, such as unclean.leader.election.enable; check them on the source afterwards"),
+            "the topic was lost before the upgrade of Kagami, which therefore does not know its replication factor or excluded configs; check them on the source afterwards"),
     UNDO_PLACEHOLDERS(
             DIFFERS,
             "the undo writes empty records and removes them again, and cannot see a consumer that uses assign() and would get them",
@@ -1352,6 +1352,7 @@ public enum StatusCode {
             DIFFERS,
             "an earlier push has left fillers in the target's partition {partitions}, and they cannot be removed, because {reason}",
             Remedy.RECREATE_TARGET),
+    PUSH_TOO_FEW_BROKERS(DIFFERS, "the source's topic had {replicas} replicas, and the source now has {brokers} running brokers", Remedy.START_BROKERS),
     PUSH_TOPIC_TAKEN(
             DIFFERS,
             "another client has created the target's topic before the push could; stop the clients that use it;"

@@ -132,6 +132,10 @@ public final class Source {
         public final String name;
         public Uuid id;
         public long sinceMs;
+
+ /** What a target shows; 0 for a replica on each broker. */
+ public int replicas;
+
         public final List<SourceLog> partitions = new ArrayList<>();
 
         /** On the destination. */

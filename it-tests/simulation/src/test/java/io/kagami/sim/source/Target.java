@@ -57,6 +57,9 @@ public final class Target {
     public final Map<String, TransactionState> transactions = new HashMap<>();
 
     public int replicationMsMax = 10;
+
+ /** The replication factor of a topic that is created without one. */
+ public int defaultReplicas;
     /** How often producer state has expired. */
     public int expiries;
     /** The elections that have dropped unacknowledged appends. */
@@ -77,7 +80,8 @@ public final class Target {
     public Target(Source source) {
         this.source = source;
         this.cleaners = new TargetCleaners(source);
-        source.target = this;
+        this.defaultReplicas = source.nodes.size();
+ source.target = this;
         source.defaults.putAll(DEFAULTS);
         source.versionsMax.putAll(Map.ofEntries(
                 Map.entry(ApiKeys.PRODUCE, 11),

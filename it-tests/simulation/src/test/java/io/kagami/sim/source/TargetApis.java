@@ -1,5 +1,6 @@
 package io.kagami.sim.source;
 
+import java.util.stream.IntStream;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -88,10 +89,14 @@ record TargetApis(Source source, Target target, int self) {
 
     private ApiMessage metadata(MetadataRequestData request) {
         var body = (MetadataResponseData) asSource(request);
-        List<Integer> brokers = List.copyOf(source.nodes.keySet());
         for (var topic : body.topics()) {
-            topic.partitions()
-                    .forEach(partition -> partition.setReplicaNodes(brokers).setIsrNodes(brokers));
+            Source.Topic found = source.topics.get(topic.name());
+            int replicas = found == null || found.replicas == 0 ? source.nodes.size() : found.replicas;
+            for (var partition : topic.partitions()) {
+                List<Integer> brokers = IntStream.concat(IntStream.of(partition.leaderId()).filter(id -> id > 0), IntStream.rangeClosed(1, replicas))
+                        .distinct().limit(replicas).sorted().boxed().toList();
+                partition.setReplicaNodes(brokers).setIsrNodes(brokers);
+            }
             if (request.includeTopicAuthorizedOperations()) {
                 topic.setTopicAuthorizedOperations(target.operations(ResourceType.TOPIC));
             }
@@ -204,7 +209,8 @@ record TargetApis(Source source, Target target, int self) {
             if (error != Errors.NONE) {
                 continue;
             }
-            result.setNumPartitions(topic.numPartitions()).setReplicationFactor((short) source.nodes.size());
+            int replicas = topic.replicationFactor() > 0 ? topic.replicationFactor() : target.defaultReplicas;
+ result.setNumPartitions(topic.numPartitions()).setReplicationFactor((short) replicas);
             source.defaults.forEach((key, value) -> result.configs()
                     .add(new CreateTopicsResponseData.CreatableTopicConfigs()
                             .setName(key)
@@ -213,7 +219,8 @@ record TargetApis(Source source, Target target, int self) {
             if (!request.validateOnly()) {
                 source.env.note(topic.name() + " is created with " + overrides);
                 result.setTopicId(source.create(topic.name(), topic.numPartitions()).id);
-                source.configs.put(topic.name(), overrides);
+                source.topics.get(topic.name()).replicas = replicas;
+ source.configs.put(topic.name(), overrides);
             }
         }
         return body;

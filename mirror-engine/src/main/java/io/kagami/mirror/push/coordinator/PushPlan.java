@@ -207,48 +207,28 @@ final class PushPlan {
         return peers.topics().template(target, local.partitions()).thenCompose(found -> {
             Template defaults = found.orElseThrow(() -> new Refused(
                     Errors.TOPIC_ALREADY_EXISTS.code(), "the topic is being created or deleted on the target"));
-            template = interrupted.isPresent()
-                    ? orSaved(defaults.replicas(), defaults.configs())
-                    : durable(
-                            defaults.replicas(),
-                            finalConfigs(defaults.configs()).forNewTopic());
-            Map<String, String> overrides = template.configs().overrides();
-            notices.add(StatusCode.PUSH_CREATES
-                    .of(local.partitions(), template.replicas())
-                    .with("side", undo ? "source" : "target")
-                    .with("configs", overrides.isEmpty() ? null : TargetConfigs.describe(overrides)));
+            template = interrupted.isPresent() ? orSaved(defaults.replicas(), defaults.configs()) : newTopic().from(defaults);
+            notices.add(newTopic().notice(template));
             requireBrokers();
             return survey().thenRun(() -> refusals.addAll(obstacles()));
         });
     }
 
-    /** Kafka's own default is one replica. */
-    private int enoughReplicas(int replicas) {
-        return Math.max(
-                replicas,
-                Math.min(
-                        peers.mirror().cluster().replicationFactor(),
-                        target.brokers().size()));
+
+
+    private NewTopicPlan newTopic() {
+        return new NewTopicPlan(peers, local, target, undo);
     }
 
-    /** For a topic that would get the target's defaults. */
-    private Template durable(int defaultReplicas, TargetConfigs configs) {
-        DestinationConfigs own = peers.localConfigs(local.name());
-        int wanted = undo || local.role().isMirrored() ? MinIsr.ofSource(own) : MinIsr.ofWritable(own);
-        int replicas = Math.max(
-                enoughReplicas(defaultReplicas),
-                MinIsr.replicasFor(wanted, target.brokers().size()));
-        int minIsr = Math.min(wanted, replicas);
-        return new Template(
-                replicas,
-                minIsr > MinIsr.of(configs.values())
-                        ? configs.withMissing(Map.of(MinIsr.KEY, Integer.toString(minIsr)))
-                        : configs);
-    }
-
-    /** Whether an undo finds a topic that a client has created anew, perhaps with the target's defaults. */
+    /** Whether the push may replace a topic that a client has created anew, perhaps with the target's defaults. */
     private boolean isReplaced() {
-        return undo && mayRecreate && earlier.isEmpty() && !target.id().equals(local.sourceTopicId());
+        return mayRecreate && earlier.isEmpty() && interrupted.isEmpty() && newTopic().isReplaced();
+    }
+
+    /** An undo does not continue such a topic, not even an empty one, unless it is as the old one was. */
+    private Optional<Notice> otherShape() {
+        boolean differs = undo && isReplaced() && (target.partitions() != local.partitions() || !newTopic().from(template).equals(template));
+        return differs ? Optional.of(StatusCode.PUSH_TARGET_REPLACED.of()) : Optional.empty();
     }
 
     private Template orSaved(int replicas, TargetConfigs configs) {
@@ -263,7 +243,7 @@ final class PushPlan {
                 .thenCompose(configs -> {
                     described = configs;
                     template = orSaved(
-                            isReplaced() ? enoughReplicas(target.replicas()) : target.replicas(),
+                            target.replicas(),
                             earlier.map(push -> withoutPush(configs, push)).orElse(configs));
                     return peers.logsOf(target);
                 })
@@ -278,7 +258,7 @@ final class PushPlan {
                 .thenCompose(quiet -> {
                     List<Notice> failures = earlier
                             .flatMap(Push::divergence)
-                            .or(() -> taken(target))
+                            .or(() -> taken(target)).or(this::otherShape)
                             .or(() -> Optional.of(
                                             StatusCode.PUSH_MORE_PARTITIONS.of(target.partitions(), local.partitions()))
                                     .filter(cause -> target.partitions() > local.partitions()))
@@ -509,11 +489,12 @@ final class PushPlan {
 
     private CompletableFuture<Void> recreate(Notice reason) {
         recreates = true;
-        if (isReplaced() && interrupted.isEmpty()) {
-            template = durable(template.replicas(), template.configs());
-        }
         needed.add(AclOperation.DELETE);
         notices.add(StatusCode.PUSH_RECREATES.of(reason.cause()));
+        if (isReplaced()) {
+            template = newTopic().from(template);
+            notices.add(newTopic().notice(template));
+        }
         requireBrokers();
         // Nothing is deleted unless the target permits a creation.
         return peers.topics().template(target, local.partitions()).thenCompose(mayCreate -> survey());

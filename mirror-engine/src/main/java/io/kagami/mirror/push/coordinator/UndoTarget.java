@@ -1,5 +1,7 @@
 package io.kagami.mirror.push.coordinator;
 
+import io.kagami.mirror.push.coordinator.TargetTopics.Template;
+import io.kagami.mirror.sync.configs.core.SourceReplicas;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.Texts;
@@ -80,7 +82,7 @@ public final class UndoTarget {
     /** Completes with the cost of the push, or fails with a {@link Halt}. */
     public CompletableFuture<PushCost> check(LocalTopic local, State state, boolean acceptsMarkers) {
         DestinationConfigs own = peers.localConfigs(local.name());
-        TargetConfigs configs = state.configs();
+        TargetConfigs configs = template(local, state).configs();
         List<String> conflicts = conflicts(new FinalConfigs(configs, own, false).shorterRetention());
         if (state.topic().exists() && state.topic().id().equals(Uuid.ZERO_UUID)) {
             throw new Halt(StatusCode.PUSH_UNSUPPORTED.of("the topic has no ID; raise inter.broker.protocol.version"));
@@ -91,7 +93,7 @@ public final class UndoTarget {
         if (!conflicts.isEmpty()) {
             throw new Halt(StatusCode.HANDOVER_DELETES.of(Texts.some(conflicts)));
         }
-        if (state.topic().replicas() > state.topic().brokers().size()) {
+        if (template(local, state).replicas() > state.topic().brokers().size()) {
             throw new Halt(StatusCode.UNDO_NOT_BEGUN.of("the topic has "
                     + state.topic().replicas() + " replicas, and fewer brokers of the source are running"));
         }
@@ -110,15 +112,10 @@ public final class UndoTarget {
     private CompletableFuture<PushCost> checkPush(LocalTopic local, State state, boolean acceptsMarkers) {
         DestinationConfigs own = peers.localConfigs(local.name());
         Topic topic = state.topic();
-        TargetConfigs configs =
-                topic.exists() ? state.configs() : new FinalConfigs(state.configs(), own, false).forNewTopic();
-        FinalConfigs last = new FinalConfigs(configs, own, false);
-        ConfigTrial trial = new ConfigTrial(
-                peers.topics(),
-                topic,
-                local.partitions(),
-                new TargetTopics.Template(topic.exists() ? topic.replicas() : -1, configs));
-        Map<String, String> retention = retention(state.configs(), own);
+        Template template = template(local, state);
+        FinalConfigs last = new FinalConfigs(template.configs(), own, false);
+        ConfigTrial trial = new ConfigTrial(peers.topics(), topic, local.partitions(), template);
+        Map<String, String> retention = retention(template.configs(), own);
         PushConfigs sweeping = new PushConfigs(last, PushConfigs.sealBytes(last));
         return new TargetCleaner(peers).obstacle(trial, sweeping, true).thenCompose(noFillers -> peers.outlook(
                         local, id -> 0, retention, noFillers.isEmpty() ? last.compactionLagMs() : -1)
@@ -140,6 +137,20 @@ public final class UndoTarget {
                 .thenApply(costs -> costs.stream().reduce(PushCost.NONE, PushCost::plus)));
     }
 
+    /** What the source's topic has before the push changes its configs. Throws a {@link Halt} if the source has too few brokers. */
+    private Template template(LocalTopic local, State state) {
+        NewTopicPlan plan = new NewTopicPlan(peers, local, state.topic(), true);
+        Template present = new Template(state.topic().replicas(), state.configs());
+        return !state.topic().exists() || plan.isReplaced() ? plan.from(present) : present;
+    }
+
+    /** Says with which replicas and overrides a deleted or recreated topic returns. */
+    public Notice creation(LocalTopic local, State state) {
+        return SourceReplicas.of(peers.localConfigs(local.name())).isPresent()
+                ? new NewTopicPlan(peers, local, state.topic(), true).notice(template(local, state))
+                : StatusCode.UNDO_LACKS_SETTINGS.of();
+    }
+
     private static void refuse(Optional<Notice> cause) {
         cause.ifPresent(found -> {
             throw new Halt(found);
@@ -148,13 +159,14 @@ public final class UndoTarget {
 
     /** The configs that the handover would change on the source. A null value removes an override. */
     public Map<String, String> changes(LocalTopic local, State state) {
-        FinalConfigs last = new FinalConfigs(state.configs().original(), peers.localConfigs(local.name()), false);
-        return new ConfigChanges(new PushConfigs(last, 0), List.of()).afterHandover(state.configs());
+        TargetConfigs configs = state.topic().exists() ? template(local, state).configs() : state.configs();
+        FinalConfigs last = new FinalConfigs(configs.original(), peers.localConfigs(local.name()), false);
+        return new ConfigChanges(new PushConfigs(last, 0), List.of()).afterHandover(configs);
     }
 
     /** Whether this cluster retains more than the source will. */
     public boolean keepsHistory(LocalTopic local, State state) {
-        return !retention(state.configs(), peers.localConfigs(local.name())).isEmpty();
+        return !retention(template(local, state).configs(), peers.localConfigs(local.name())).isEmpty();
     }
 
     /** The limits of the source's own retention, if this cluster keeps a longer history. See {@link PushCalls.Target#retention}. */

@@ -60,7 +60,8 @@ public record ConfigDiff(FinalConfigs last, TargetConfigs after) {
         own.keySet().removeAll(Offloading.KEYS);
         RetentionRules.placeholderKeys(local).forEach(own::remove);
         Map<String, String> wanted = new TreeMap<>(UnsyncedConfigs.of(local));
-        wanted.putAll(own);
+        wanted.remove(MinIsr.KEY);
+ wanted.putAll(own);
         after.values().keySet().stream()
                 .filter(key -> EffectiveConfigs.isSyncedWhenInherited(key)
                         && local.excluded().test(key)

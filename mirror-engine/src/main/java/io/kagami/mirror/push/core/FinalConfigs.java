@@ -147,6 +147,29 @@ public record FinalConfigs(TargetConfigs original, DestinationConfigs local, boo
         return original.withMissing(original.changesTo(wanted));
     }
 
+    /**
+     * Adds the overrides that the source's topic had, and that no handover sets because the sync has left them out.
+     *
+     * @param exclusive whether they also replace those that a client has given its own topic of this name
+     */
+    public TargetConfigs asOnSource(boolean exclusive) {
+        Map<String, String> former = new TreeMap<>(UnsyncedConfigs.of(local));
+        former.entrySet().removeIf(each -> !original.values().containsKey(each.getKey())
+                || Offloading.KEYS.contains(each.getKey())
+                || (UnsyncedConfigs.KEPT_WHEN_INHERITED.contains(each.getKey())
+                        && !original.overridden().contains(each.getKey())
+                        && original.has(each.getKey(), each.getValue())));
+        former.keySet().removeIf(key -> carriedOver(key).isPresent());
+        if (!exclusive) {
+            return original.withMissing(former);
+        }
+        // Kafka turns tiering off only by deleting the tiered records.
+        original.overridden().stream()
+                .filter(key -> carriedOver(key).isEmpty() && !Offloading.KEYS.contains(key))
+                .forEach(key -> former.putIfAbsent(key, null));
+        return original.with(former, original);
+    }
+
     /** The values that a handover carries over, and that delete records which the target has kept. */
     public Map<String, String> destructiveChanges() {
         Map<String, String> destructive = new TreeMap<>();

@@ -1,5 +1,6 @@
 package io.kagami.mirror.sync.configs;
 
+import io.kagami.mirror.sync.configs.core.SourceReplicas;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -469,6 +470,9 @@ public final class ConfigSync {
                                     inputs -> pins(topic)));
             if (coordinating && isActive(topic)) {
                 changes.putAll(mirror.offloadOverrides(topic, destination.overrides(), Optional.empty()));
+                if (mirror.cluster().supports(Feature.FORMAT_11)) {
+                    changes.putAll(SourceReplicas.change(destination.overrides(), configs.replicas(topic)));
+                }
             }
             if (heldStarts.contains(topic) && !RetentionRules.isStartHeld(destination)) {
                 changes.put(RetentionRules.START_HELD, "true");

@@ -1,5 +1,6 @@
 package io.kagami.mirror.sync.configs;
 
+import io.kagami.mirror.sync.configs.core.SourceReplicas;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.source.SourceConfigs;
@@ -61,6 +62,7 @@ public final class TopicOverrides {
                 // A push can be planned before the first sync.
                 if (source != null && mirror.cluster().supports(Feature.FORMAT_11)) {
                     UnsyncedConfigs.mark(overrides, blank, source);
+ overrides.putAll(SourceReplicas.change(overrides, configs.replicas(topic)));
                 }
                 byTopic.put(topic, new Initial(overrides, source == null ? unreadWarning(topic) : null));
             }

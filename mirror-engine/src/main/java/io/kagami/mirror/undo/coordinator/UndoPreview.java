@@ -114,7 +114,7 @@ record UndoPreview(UndoContext context, TopicReview review, UndoPlan plan) {
             notices.add(StatusCode.UNDO_KEEPS_HISTORY.of());
         }
         if (review.mistake().filter(Mistake::replacesTopic).isPresent()) {
-            notices.add(StatusCode.UNDO_LACKS_SETTINGS.of());
+            notices.add(context.target().creation(topic(), source));
         }
         return notices;
     }

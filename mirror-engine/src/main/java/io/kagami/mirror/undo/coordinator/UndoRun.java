@@ -49,7 +49,6 @@ import org.apache.kafka.common.protocol.Errors;
 final class UndoRun {
     /** What the steps report that the operator must know. */
     private static final List<StatusCode> PASSED_ON = List.of(
-            StatusCode.PUSH_CREATES,
             StatusCode.PUSH_SALVAGED,
             StatusCode.PUSH_OFFSETS_NOT_RESTORED,
             StatusCode.HANDOVER_OFFSETS_CHANGED,

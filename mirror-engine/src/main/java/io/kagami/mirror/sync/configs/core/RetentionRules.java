@@ -34,6 +34,9 @@ public final class RetentionRules {
     /** Marker: the source's {@link MinIsr}, if it is above 1. It is stored from format version 11. */
     public static final String SOURCE_MIN_ISR = "mirror.source.min.insync.replicas";
 
+    /** Marker: the {@link SourceReplicas}. It is stored from format version 11. */
+    public static final String SOURCE_REPLICAS = "mirror.source.replication.factor";
+
     /** Marker: the source's {@link UnsyncedConfigs}. It is stored from format version 11. */
     public static final String SOURCE_CONFIGS = "mirror.source.configs";
 
@@ -47,14 +50,13 @@ public final class RetentionRules {
             COMPACTION_HELD,
             ACCEPTED,
             SOURCE_POLICY,
-            SOURCE_MIN_ISR,
-            SOURCE_CONFIGS,
+            SOURCE_MIN_ISR, SOURCE_REPLICAS, SOURCE_CONFIGS,
             SUBSTITUTES,
             StartOffsets.CONFIG);
 
     /** The markers that DescribeConfigs omits, so that no tool takes them for a drift of the topic's configs. */
     public static final Set<String> HIDDEN_MARKERS =
-            Set.of(COMPACTION_HELD, ACCEPTED, SOURCE_POLICY, SOURCE_MIN_ISR, SOURCE_CONFIGS, SUBSTITUTES);
+            Set.of(COMPACTION_HELD, ACCEPTED, SOURCE_POLICY, SOURCE_MIN_ISR, SOURCE_REPLICAS, SOURCE_CONFIGS, SUBSTITUTES);
 
     static final String POLICY = "cleanup.policy";
     private static final String RETENTION_MS = "retention.ms";

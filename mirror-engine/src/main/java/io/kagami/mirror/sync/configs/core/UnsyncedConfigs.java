@@ -18,6 +18,9 @@ public final class UnsyncedConfigs {
     public static final Set<String> TIERING_KEYS =
             Set.of(Offloading.ENABLE, Offloading.LOCAL_MS, Offloading.LOCAL_BYTES);
 
+    /** The marker has any other key, apart from those of tiering, only if the source's topic overrides it. */
+    public static final Set<String> KEPT_WHEN_INHERITED = Set.of("segment.bytes", "segment.ms", "compression.type");
+
     private static final int ENTRIES_MAX = 50;
     private static final Pattern ENTRY = Pattern.compile("[\\w.-]{1,100}=[^;]{0,200}");
 
@@ -44,14 +47,14 @@ public final class UnsyncedConfigs {
     }
 
     private static boolean isLeftOut(String key, String value, DestinationConfigs topic, EffectiveConfigs source) {
-        if (isOfCluster(key)
-                || key.equals(MinIsr.KEY)
-                || value.equals(topic.defaults().apply(key))) {
+        if (isOfCluster(key)) {
             return false;
         }
-        return source.overridden().contains(key)
-                ? topic.excluded().test(key) || topic.problem().apply(key, value) != null
-                : SEGMENT_KEYS.contains(key) || key.equals("compression.type");
+        boolean overridden = source.overridden().contains(key);
+        if (overridden && (topic.excluded().test(key) || topic.problem().apply(key, value) != null)) {
+            return true;
+        }
+        return !overridden && KEPT_WHEN_INHERITED.contains(key) && !value.equals(topic.defaults().apply(key));
     }
 
     /** Whether the key means nothing on another cluster. */
