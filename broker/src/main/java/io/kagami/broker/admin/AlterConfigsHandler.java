@@ -255,8 +255,8 @@ final class AlterConfigsHandler {
         TopicSelector own = MirrorConfig.stored(mirror.configs()).propertiesExclude();
         List<String> theirs = changes.keySet().stream()
                 .filter(key -> !own.includes(key) && !Offloading.KEYS.contains(key))
- // An operator lowers it to undo a deletion on a source that has lost brokers for good.
- .filter(key -> !key.equals(RetentionRules.SOURCE_REPLICAS))
+                // An operator lowers it to undo a deletion on a source that has lost brokers for good.
+                .filter(key -> !key.equals(RetentionRules.SOURCE_REPLICAS))
                 .filter(key -> !Objects.equals(changes.get(key), topic.configs().get(key)))
                 .sorted()
                 .toList();

@@ -2,6 +2,8 @@ package io.kagami.mirror.peer;
 
 import io.kagami.mirror.ports.LocalPushes.KeptPrefix;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.push.core.KeyPlacement;
+import io.kagami.mirror.push.core.KeySurvey;
 import io.kagami.mirror.push.core.PushProgress;
 import io.kagami.mirror.status.PushStatus;
 import io.kagami.mirror.status.TargetLog;
@@ -80,6 +82,10 @@ public interface PushCalls {
             long toOffset) {
         private static final int MARKS_PER_STOP = 1 << 20;
 
+        public TailRange between(long from, long to) {
+            return new TailRange(stopId, sourceTopicId, commonOffset, aborted, from, to);
+        }
+
         /** The ledger entries of earlier stops have lower marks. */
         public static long firstMark(long stopId) {
             return stopId * MARKS_PER_STOP;
@@ -106,11 +112,18 @@ public interface PushCalls {
     }
 
     /**
-     * @param sourcePartition differs from the appended one only if the source's topic has more partitions
+     * @param sourcePartition differs from the appended one only if the source's topic was recreated
      * @param scanOffset the log has all that earlier attempts have appended of the range from here on; -1 only asks for that offset
      * @param dryRun whether it only counts
+     * @param placement selects the records that belong into the appended partition; null for all. It requires format version 11.
      */
-    record Append(TailRange range, int sourcePartition, long scanOffset, Transactions transactions, boolean dryRun) {}
+    record Append(
+            TailRange range,
+            int sourcePartition,
+            long scanOffset,
+            Transactions transactions,
+            boolean dryRun,
+            KeyPlacement placement) {}
 
     /**
      * @param lastHash as in {@link TailStep}
@@ -120,6 +133,16 @@ public interface PushCalls {
 
     /** Appends the first committed records of the range, each once. Requires format version 10, as does the next. */
     CompletionStage<AppendStep> appendTail(MirrorPartition partition, Append append);
+
+    record NewKeyStep(long nextOffset, List<KeySurvey.NewKey> keys) {}
+
+    /** Reads the first keys of the range on the source. Requires format version 11, as does the next. */
+    CompletionStage<NewKeyStep> newKeys(MirrorPartition partition, int sourcePartition, TailRange range);
+
+    record OldKeyStep(long nextOffset, boolean ended, KeySurvey.OldKeys keys) {}
+
+    /** Reads the next keys of this cluster's log, which may be mirrored. */
+    CompletionStage<OldKeyStep> oldKeys(MirrorPartition partition, long fromOffset, List<Long> wanted);
 
     /** What the push of a mirrored log into a new topic would cost. The other parameters are those of a {@link Target}. */
     CompletionStage<PushCost> estimate(MirrorPartition partition, Map<String, String> retention, boolean sweeps);

@@ -28,7 +28,10 @@ public interface FailoverStore {
         UNDOS(5),
         APPENDS(6),
         /** A write requires format version 10. */
-        KEPT(7);
+        KEPT(7),
+        /** A write requires format version 11, as does one of the next. */
+        PLACEMENTS(16),
+        UNDO_RUNS(17);
 
         private final int code;
 

@@ -76,7 +76,10 @@ public final class SourceConfigs {
 
     /** The replication factor of the source's topic; 0 if it is unknown, or if that is no longer the mirrored topic. */
     public int replicas(String topic) {
-        boolean recreated = mirror.cluster().topic(topic).filter(local -> !source.same(SourceKey.of(local, 0))).isPresent();
+        boolean recreated = mirror.cluster()
+                .topic(topic)
+                .filter(local -> !source.same(SourceKey.of(local, 0)))
+                .isPresent();
         return recreated ? 0 : source.replicas(topic);
     }
 

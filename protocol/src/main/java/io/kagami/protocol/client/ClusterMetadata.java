@@ -23,7 +23,13 @@ public record ClusterMetadata(
      * @param topicId {@link Uuid#ZERO_UUID} when the broker has no ids
      * @param replicas the fewest of any partition, because a reassignment adds some for a while; 0 when unknown
      */
-    public record Topic(String name, Uuid topicId, boolean internal, short errorCode, List<PartitionInfo> partitions, int replicas) {
+    public record Topic(
+            String name,
+            Uuid topicId,
+            boolean internal,
+            short errorCode,
+            List<PartitionInfo> partitions,
+            int replicas) {
         public Topic(String name, Uuid topicId, boolean internal, short errorCode, List<PartitionInfo> partitions) {
             this(name, topicId, internal, errorCode, partitions, 0);
         }

@@ -95,7 +95,16 @@ public final class MetadataExchange {
             partitions.add(new PartitionInfo(
                     partition.partitionIndex(), partition.errorCode(), partition.leaderId(), partition.leaderEpoch()));
         }
-        int replicas = topic.partitions().stream().mapToInt(partition -> partition.replicaNodes().size()).min().orElse(0);
-        return new Topic(topic.name(), topic.topicId(), topic.isInternal(), topic.errorCode(), List.copyOf(partitions), replicas);
+        int replicas = topic.partitions().stream()
+                .mapToInt(partition -> partition.replicaNodes().size())
+                .min()
+                .orElse(0);
+        return new Topic(
+                topic.name(),
+                topic.topicId(),
+                topic.isInternal(),
+                topic.errorCode(),
+                List.copyOf(partitions),
+                replicas);
     }
 }

@@ -368,7 +368,8 @@ public enum Remedy {
                     "To use markers instead, end the push with --off, and run `kagami mirrors push NAME --topics TOPICS --recreate` while the cleaner is off",
                     "deletes the target's topic")),
     ALLOW_ON_TARGET("Add these ACLs on the target", "recover NAME --topics TOPICS"),
-    START_BROKERS("Start the missing brokers. To accept fewer replicas, lower the config mirror.source.replication.factor of Kagami's topic with `kagami configs alter ...`"),
+    START_BROKERS(
+            "Start the missing brokers. To accept fewer replicas, lower the config mirror.source.replication.factor of Kagami's topic with `kagami configs alter ...`"),
     ALLOW_TARGET_CONFIGS(
             "Allow that in the target's policy, or give the topic a value that the target accepts. If only the policy for new topics refuses it, create the topic on the target first"),
     TIER_TARGET(
@@ -419,6 +420,8 @@ public enum Remedy {
             "Check the name. If Kagami has deleted its copy, return the topic from the backup as in docs/operate/backup.md"),
     UNDO_EARLIER(
             "If that undo was right, nothing is left to do. Otherwise give an earlier time, or add --force to bring those records back"),
+    PRODUCE_KEYS_AGAIN(
+            "Save the new topic's records with a consumer, and produce them again later with the application's partitioner. An undo works once that topic is empty or absent"),
     REVIEW_OR_FORCE_TAIL(
             "Salvage it without --append, and review the files",
             new Destructive("To append it anyway, add --force", "replaces newer values with older ones")),

@@ -362,6 +362,10 @@ public enum StatusCode {
             DIFFERS,
             "the source has {partitions} partitions, and the destination has fewer; add them with `kagami topics alter ...`",
             Remedy.REPEAT_SALVAGE),
+    TAIL_KEYS_UNPLACED(
+            DIFFERS,
+            "the keys of the source's new topic (partitions: {source}) have no certain place in the old one (partitions: {destination}), because {reason}",
+            Remedy.PRODUCE_KEYS_AGAIN),
     TAIL_NOT_STOPPED(DIFFERS, "the topic is not stopped; only a failover or a drain leaves records to salvage"),
     TAIL_COPIED_BACK(
             DIFFERS, "the topic was pushed or mirrored back, so the source's newer records are no tail of this stop"),
@@ -1183,7 +1187,7 @@ public enum StatusCode {
             DIFFERS, "records were written after the mistake, and are appended at new offsets: <{bound} >{records}"),
     UNDO_MOVES_PARTITIONS(
             DIFFERS,
-            "the source's new topic has {source} partitions and the old one had {destination}, so appended keys may be in other partitions than before"),
+            "the source's new topic has {source} partitions and the old one had {destination}, so each appended key goes to the partition that it has in the old one"),
     UNDO_TO_POINT(
             DIFFERS,
             "the topic and its groups return to {time}; later records are removed from it, and saved in salvage files: <{bound} >{records}"),
@@ -1352,7 +1356,10 @@ public enum StatusCode {
             DIFFERS,
             "an earlier push has left fillers in the target's partition {partitions}, and they cannot be removed, because {reason}",
             Remedy.RECREATE_TARGET),
-    PUSH_TOO_FEW_BROKERS(DIFFERS, "the source's topic had {replicas} replicas, and the source now has {brokers} running brokers", Remedy.START_BROKERS),
+    PUSH_TOO_FEW_BROKERS(
+            DIFFERS,
+            "the source's topic had {replicas} replicas, and the source now has {brokers} running brokers",
+            Remedy.START_BROKERS),
     PUSH_TOPIC_TAKEN(
             DIFFERS,
             "another client has created the target's topic before the push could; stop the clients that use it;"

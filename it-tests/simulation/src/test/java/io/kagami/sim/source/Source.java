@@ -133,8 +133,8 @@ public final class Source {
         public Uuid id;
         public long sinceMs;
 
- /** What a target shows; 0 for a replica on each broker. */
- public int replicas;
+        /** What a target shows; 0 for a replica on each broker. */
+        public int replicas;
 
         public final List<SourceLog> partitions = new ArrayList<>();
 

@@ -58,8 +58,8 @@ public final class Target {
 
     public int replicationMsMax = 10;
 
- /** The replication factor of a topic that is created without one. */
- public int defaultReplicas;
+    /** The replication factor of a topic that is created without one. */
+    public int defaultReplicas;
     /** How often producer state has expired. */
     public int expiries;
     /** The elections that have dropped unacknowledged appends. */
@@ -81,7 +81,7 @@ public final class Target {
         this.source = source;
         this.cleaners = new TargetCleaners(source);
         this.defaultReplicas = source.nodes.size();
- source.target = this;
+        source.target = this;
         source.defaults.putAll(DEFAULTS);
         source.versionsMax.putAll(Map.ofEntries(
                 Map.entry(ApiKeys.PRODUCE, 11),

@@ -1,11 +1,11 @@
 package io.kagami.sim.source;
 
-import java.util.stream.IntStream;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.ToLongFunction;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.config.ConfigResource;
@@ -93,8 +93,14 @@ record TargetApis(Source source, Target target, int self) {
             Source.Topic found = source.topics.get(topic.name());
             int replicas = found == null || found.replicas == 0 ? source.nodes.size() : found.replicas;
             for (var partition : topic.partitions()) {
-                List<Integer> brokers = IntStream.concat(IntStream.of(partition.leaderId()).filter(id -> id > 0), IntStream.rangeClosed(1, replicas))
-                        .distinct().limit(replicas).sorted().boxed().toList();
+                List<Integer> brokers = IntStream.concat(
+                                IntStream.of(partition.leaderId()).filter(id -> id > 0),
+                                IntStream.rangeClosed(1, replicas))
+                        .distinct()
+                        .limit(replicas)
+                        .sorted()
+                        .boxed()
+                        .toList();
                 partition.setReplicaNodes(brokers).setIsrNodes(brokers);
             }
             if (request.includeTopicAuthorizedOperations()) {
@@ -210,7 +216,7 @@ record TargetApis(Source source, Target target, int self) {
                 continue;
             }
             int replicas = topic.replicationFactor() > 0 ? topic.replicationFactor() : target.defaultReplicas;
- result.setNumPartitions(topic.numPartitions()).setReplicationFactor((short) replicas);
+            result.setNumPartitions(topic.numPartitions()).setReplicationFactor((short) replicas);
             source.defaults.forEach((key, value) -> result.configs()
                     .add(new CreateTopicsResponseData.CreatableTopicConfigs()
                             .setName(key)
@@ -220,7 +226,7 @@ record TargetApis(Source source, Target target, int self) {
                 source.env.note(topic.name() + " is created with " + overrides);
                 result.setTopicId(source.create(topic.name(), topic.numPartitions()).id);
                 source.topics.get(topic.name()).replicas = replicas;
- source.configs.put(topic.name(), overrides);
+                source.configs.put(topic.name(), overrides);
             }
         }
         return body;

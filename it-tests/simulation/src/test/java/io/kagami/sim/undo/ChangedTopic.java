@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
@@ -27,7 +28,7 @@ import org.apache.kafka.common.utils.Utils;
 
 /** A source topic whose administrator makes mistakes. Each record has a unique value. */
 final class ChangedTopic {
-    private static final int KEYS = 8;
+    private static final int KEYS = 24;
     private static final String POLICY = ManagedTopic.POLICY;
 
     enum Mistake {
@@ -47,7 +48,7 @@ final class ChangedTopic {
     }
 
     /** What the applications get on the source. */
-    record State(List<Row> rows, List<Long> offsets, Map<String, String> configs) {}
+    record State(List<Row> rows, List<Long> offsets, Map<String, String> configs, int replicas) {}
 
     final String name;
     final int partitions;
@@ -65,10 +66,10 @@ final class ChangedTopic {
         this.source = world.source;
         this.random = world.mirror.random;
         this.name = name;
-        this.partitions = 1 + random.nextInt(2);
+        this.partitions = 1 + random.nextInt(3);
         this.compacted = random.nextInt(3) == 0;
         this.producerId = random.nextInt(3) == 0 ? name.hashCode() : -1;
-        source.create(name, partitions);
+        source.create(name, partitions).replicas = 2 + random.nextInt(2);
         source.configs.put(
                 name,
                 new TreeMap<>(Map.of(
@@ -88,6 +89,10 @@ final class ChangedTopic {
 
     /** The group reads a part of the new records. */
     void use() {
+        if (random.nextBoolean()) {
+            // With so many keys, their hash shows.
+            IntStream.range(0, 3).forEach(round -> produce());
+        }
         produce();
         commit();
         produce();
@@ -115,9 +120,17 @@ final class ChangedTopic {
         }
     }
 
-    /** A key stays in its partition. */
+    /** The producer hashes its keys over the partitions that the topic has now. */
     private SimpleRecord newRecord(int partition) {
-        return world.record(partition + "-" + random.nextInt(KEYS), "v");
+        List<String> keys = IntStream.range(0, KEYS)
+                .mapToObj(number -> "k" + number)
+                .filter(key -> partitionOf(key, logs().size()) == partition)
+                .toList();
+        return world.record(keys.get(random.nextInt(keys.size())), "v");
+    }
+
+    static int partitionOf(String key, int partitions) {
+        return Utils.toPositive(Utils.murmur2(Utils.utf8(key))) % partitions;
     }
 
     /** Returns false if Kafka would refuse the mistake, or if it would remove nothing. */
@@ -137,7 +150,7 @@ final class ChangedTopic {
             case DELETE -> source.delete(name);
             case RECREATE -> {
                 source.delete(name);
-                source.create(name, 1 + random.nextInt(partitions));
+                source.create(name, 1 + random.nextInt(partitions + 1)).replicas = 1;
             }
             case RETENTION -> {
                 configs.putAll(Map.of(POLICY, "delete", ManagedTopic.RETENTION_MS, "1000"));
@@ -177,7 +190,7 @@ final class ChangedTopic {
                         configs.getOrDefault(POLICY, "delete").contains("delete")
                                 ? Set.of(POLICY, ManagedTopic.RETENTION_MS)
                                 : Set.of(POLICY));
-        return new State(rows, offsets, configs);
+        return new State(rows, offsets, configs, logs().isEmpty() ? 0 : source.topics.get(name).replicas);
     }
 
     /** Omits the rows that the topic's intended policy may remove, given that the later ones follow them. */

@@ -94,7 +94,14 @@ final class Incident {
                 () -> "lacks some of the later " + appended + " in " + after);
         require(Set.copyOf(values).size() == values.size(), Invariant.UNDONE, () -> "repeats records: " + after);
         require(
-                after.offsets().equals(before.offsets()) && after.configs().equals(before.configs()),
+                after.rows().stream()
+                        .allMatch(row -> row.partition() == ChangedTopic.partitionOf(row.key(), topic.partitions)),
+                Invariant.UNDONE,
+                () -> "has misplaced keys: " + after);
+        require(
+                after.offsets().equals(before.offsets())
+                        && after.configs().equals(before.configs())
+                        && after.replicas() == before.replicas(),
                 Invariant.UNDONE,
                 () -> "was " + before + " and is " + after);
         if (pointMs != null) {

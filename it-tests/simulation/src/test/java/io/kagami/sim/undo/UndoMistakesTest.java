@@ -97,7 +97,8 @@ class UndoMistakesTest {
             Snapshot before = mirrored(world);
             world.deleteOnSource();
             world.source.create(TOPIC, partitions);
-            IntStream.range(0, partitions).forEach(partition -> world.write(partition, 4));
+            IntStream.range(0, partitions).forEach(partition -> IntStream.range(0, 2)
+                    .forEach(batch -> world.log(partition).put(world.keyless(), world.keyless())));
             world.source.groups.commit(GROUP, TOPIC, partitions - 1, 2, -1);
             Snapshot newer = world.snapshot();
             world.mirror.run(SYNCS_MS);

@@ -76,7 +76,13 @@ class UndoSettingsTest {
 
             assertThat(world.mirror
                             .operator
-                            .cli("configs", "alter", "--topic", TOPIC, "--add-config", "mirror.source.replication.factor=2")
+                            .cli(
+                                    "configs",
+                                    "alter",
+                                    "--topic",
+                                    TOPIC,
+                                    "--add-config",
+                                    "mirror.source.replication.factor=2")
                             .exitCode())
                     .isZero();
             ok(world.undo());

@@ -1,5 +1,6 @@
 package io.kagami.sim.undo;
 
+import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.StoredOperation;
 import io.kagami.protocol.MirrorMessages;
@@ -327,8 +328,23 @@ final class UndoSwarm {
         topics.set(topics.indexOf(incident.topic), new ChangedTopic(world, "t" + created++));
     }
 
+    /** If the preview finds no place for a key, the operator gives the new topic up. */
+    private void clearUnplacedKeys(ChangedTopic topic) {
+        calm();
+        List<StatusCode> preview = new ArrayList<>();
+        world.poll(() -> attempt(() -> preview.addAll(UndoWorld.codes(mirror.operator.command(
+                PrivateApi.UNDO_MIRROR_TOPICS, world.request(topic.name, null, Permit.DRY_RUN))))));
+        if (preview.contains(StatusCode.TAIL_KEYS_UNPLACED)) {
+            note(topic.name + " has keys without a place");
+            topic.make(Mistake.DELETE);
+        }
+    }
+
     private void undo(Incident incident) {
         ChangedTopic topic = incident.topic;
+        if (incident.mistakes.contains(Mistake.RECREATE) && incident.pointMs == null) {
+            clearUnplacedKeys(topic);
+        }
         State mistaken = topic.state();
         List<MirrorResponse> responses = new ArrayList<>();
         Runnable command = () -> {

@@ -129,6 +129,10 @@ final class UndoWorld extends TargetWorld {
                 (value + written++).getBytes(StandardCharsets.UTF_8));
     }
 
+    SimpleRecord keyless() {
+        return new SimpleRecord(source.env.wallMs(), ("v" + written++).getBytes(StandardCharsets.UTF_8));
+    }
+
     /** By offset, what a read_committed consumer of the source gets. */
     NavigableMap<Long, SimpleRecord> onSource(int partition) {
         return onSource(log(partition));

@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.operation.StoredRows;
 import io.kagami.mirror.peer.PushCalls.Append;
 import io.kagami.mirror.peer.PushCalls.AppendStep;
@@ -13,9 +14,12 @@ import io.kagami.mirror.ports.FailoverStore.Table;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.push.core.KeyPlacement;
+import io.kagami.mirror.push.core.SavedTarget.Range;
 import io.kagami.mirror.sync.covered.RowCodec;
 import java.nio.ByteBuffer;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -29,6 +33,7 @@ import org.apache.kafka.common.protocol.Errors;
  */
 public final class TailAppender {
     private static final long RETRY_MS = 20_000;
+    private static final int LOGS_AT_ONCE = 8;
 
     /** @param scanOffset see {@link Append} */
     private record Progress(long stopId, Uuid sourceTopicId, long nextOffset, long scanOffset, int lastHash) {
@@ -45,10 +50,19 @@ public final class TailAppender {
         }
     }
 
+    /**
+     * The way of one source partition's records into one log, which has its own progress.
+     *
+     * @param placement see {@link Append}
+     */
+    private record Copy(
+            MirrorPartition id, String row, int sourcePartition, KeyPlacement placement, Transactions transactions) {}
+
     private final MirrorContext mirror;
     private final TailComparer comparer;
     private final Flow flow;
     private final StoredRows<Progress> rows;
+    private final KeyPlacements placements;
     private final Set<String> busy = new HashSet<>();
 
     TailAppender(MirrorContext mirror, TailComparer comparer) {
@@ -56,44 +70,107 @@ public final class TailAppender {
         this.comparer = comparer;
         this.flow = mirror.flow();
         this.rows = new StoredRows<>(mirror, Table.APPENDS, Progress::encode, Progress::decode);
+        this.placements = new KeyPlacements(mirror, comparer);
     }
 
-    /** Appends the next records of the range that no earlier step has appended. The step of a dry run begins where the range does. */
-    public CompletableFuture<AppendStep> step(
-            LocalTopic topic, int sourcePartition, TailRange range, Transactions transactions, boolean dryRun) {
-        MirrorPartition id = mirror.partitionsOf(topic).get(sourcePartition % topic.partitions());
-        String row = topic.name() + "/" + sourcePartition;
-        if (dryRun) {
-            return flow.retry(RETRY_MS, () -> comparer.leader(id)
-                    .appendTail(id, new Append(range, sourcePartition, -1, transactions, true)));
+    /**
+     * Decides where the keys of the source's ranges go, and fails with a {@link Halt} if one has no place. If the result moves records, the source's
+     * partitions must be appended in their order.
+     *
+     * @param ranges by source partition
+     */
+    public CompletableFuture<KeyPlacement> place(
+            LocalTopic topic, Uuid sourceTopicId, List<Range> ranges, boolean dryRun) {
+        if (sourceTopicId.equals(topic.sourceTopicId())
+                || topic.sourceTopicId().equals(Uuid.ZERO_UUID)
+                || ranges.stream().allMatch(range -> range.from() >= range.to())) {
+            return completedFuture(KeyPlacement.STAY);
         }
+        return flow.retry(RETRY_MS, () -> rows.load().thenCompose(loaded -> {
+            boolean begun = rows.all().entrySet().stream()
+                    .anyMatch(row -> row.getKey().startsWith(topic.name() + "/")
+                            && row.getValue().stopId() == topic.desiredIndex()
+                            && row.getValue().sourceTopicId().equals(sourceTopicId));
+            return placements.of(topic, sourceTopicId, ranges, begun, dryRun);
+        }));
+    }
+
+    /**
+     * Appends the next records of the range that no earlier step has appended. The records' home decides how far the step goes, and the other logs
+     * then catch up with it. The step of a dry run begins where the range does.
+     */
+    public CompletableFuture<AppendStep> step(
+            LocalTopic topic,
+            int sourcePartition,
+            TailRange range,
+            KeyPlacement placement,
+            Transactions transactions,
+            boolean dryRun) {
+        List<MirrorPartition> logs = mirror.partitionsOf(topic);
+        MirrorPartition home = logs.get(sourcePartition % logs.size());
+        if (dryRun) {
+            return flow.retry(RETRY_MS, () -> comparer.leader(home)
+                    .appendTail(home, new Append(range, sourcePartition, -1, transactions, true, null)));
+        }
+        String row = topic.name() + "/" + sourcePartition;
+        KeyPlacement sent = placement.equals(KeyPlacement.STAY) ? null : placement;
+        return step(new Copy(home, row, sourcePartition, sent, transactions), range)
+                .thenCompose(first -> flow.each(
+                                placement.awayFrom(home.partition(), logs.size()),
+                                LOGS_AT_ONCE,
+                                away -> catchUp(
+                                        new Copy(logs.get(away), row + "/" + away, sourcePartition, sent, transactions),
+                                        range.between(range.fromOffset(), first.nextOffset())))
+                        .thenApply(others -> sum(first, others, range)));
+    }
+
+    /** Another log ends earlier only at a transaction that an interrupted command with other options has passed. */
+    private static AppendStep sum(AppendStep first, List<AppendStep> others, TailRange range) {
+        long records =
+                first.records() + others.stream().mapToLong(AppendStep::records).sum();
+        return others.stream()
+                .filter(other -> other.nextOffset() < first.nextOffset())
+                .findAny()
+                .map(stopped -> new AppendStep(range.fromOffset(), -1, 0, records, stopped.transactional()))
+                .orElse(new AppendStep(
+                        first.nextOffset(), first.scanOffset(), first.lastHash(), records, first.transactional()));
+    }
+
+    private CompletableFuture<AppendStep> catchUp(Copy copy, TailRange range) {
+        return flow.iterate(
+                new AppendStep(range.fromOffset(), -1, 0, 0, 0),
+                sum -> sum.nextOffset() >= range.toOffset()
+                        || (copy.transactions() == Transactions.STOP && sum.transactional() > 0),
+                sum -> step(copy, range.between(sum.nextOffset(), range.toOffset()))
+                        .thenApply(step -> new AppendStep(
+                                step.nextOffset(), -1, 0, sum.records() + step.records(), step.transactional())));
+    }
+
+    private CompletableFuture<AppendStep> step(Copy copy, TailRange range) {
+        MirrorPartition id = copy.id();
+        String row = copy.row();
         return flow.retry(RETRY_MS, () -> {
             if (!busy.add(row)) {
                 throw new Refused(Errors.CONCURRENT_TRANSACTIONS.code(), "another command is appending these records");
             }
             return Flow.attempt(() -> rows.load()
-                            .thenCompose(loaded -> resumption(id, sourcePartition, rows.get(row), range))
+                            .thenCompose(loaded -> resumption(id, copy.sourcePartition(), rows.get(row), range))
                             .thenCompose(from -> {
                                 if (from.nextOffset() >= range.toOffset()) {
                                     return completedFuture(new AppendStep(
                                             from.nextOffset(), from.scanOffset(), from.lastHash(), 0, 0));
                                 }
-                                TailRange rest = new TailRange(
-                                        range.stopId(),
-                                        range.sourceTopicId(),
-                                        range.commonOffset(),
-                                        range.aborted(),
-                                        from.nextOffset(),
-                                        range.toOffset());
+                                TailRange rest = range.between(from.nextOffset(), range.toOffset());
                                 return flow.on(comparer.leader(id)
                                                 .appendTail(
                                                         id,
                                                         new Append(
                                                                 rest,
-                                                                sourcePartition,
+                                                                copy.sourcePartition(),
                                                                 from.scanOffset(),
-                                                                transactions,
-                                                                false)))
+                                                                copy.transactions(),
+                                                                false,
+                                                                copy.placement())))
                                         .thenCompose(step -> rows.put(Map.of(
                                                         row,
                                                         new Progress(
@@ -119,15 +196,14 @@ public final class TailAppender {
             return completedFuture(fresh);
         }
         // Compaction changes a batch too, so its hash proves nothing there.
-        if (last.nextOffset() == range.fromOffset()
-                || last.lastHash() == 0
-                || id.partition() != sourcePartition
-                || mirror.compacted(id.topic())) {
+        if (last.nextOffset() == range.fromOffset() || last.lastHash() == 0 || mirror.compacted(id.topic())) {
+
             return completedFuture(last);
         }
+        MirrorPartition onSource = new MirrorPartition(id.mirror(), id.topic(), id.topicId(), sourcePartition);
         return last.nextOffset() > range.toOffset()
                 ? completedFuture(fresh)
-                : flow.on(comparer.leader(id).hashBatch(id, range.sourceTopicId(), last.nextOffset() - 1))
+                : flow.on(comparer.leader(id).hashBatch(onSource, range.sourceTopicId(), last.nextOffset() - 1))
                         .thenApply(hash -> hash.value() == last.lastHash() || hash.value() == 0 ? last : fresh);
     }
 
@@ -141,6 +217,7 @@ public final class TailAppender {
                                         topic.desiredIndex() == row.getValue().stopId())
                                 .isEmpty())
                         .map(Map.Entry::getKey)
-                        .toList()));
+                        .toList()))
+                .thenCompose(pruned -> placements.prune());
     }
 }

@@ -10,6 +10,8 @@ import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.failover.stop.RegistryNotices;
 import io.kagami.mirror.failover.tail.Tails.Reading;
 import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.loop.Halt;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.operation.TopicResults;
 import io.kagami.mirror.operation.TopicSelection;
 import io.kagami.mirror.peer.PushCalls.TailRange;
@@ -18,6 +20,8 @@ import io.kagami.mirror.peer.PushCalls.Transactions;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.push.core.KeyPlacement;
+import io.kagami.mirror.push.core.SavedTarget.Range;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.status.Notice;
@@ -26,6 +30,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -33,6 +38,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
@@ -138,17 +144,85 @@ public final class TailSalvage {
         Optional<Reading> registry = all.stream()
                 .filter(reading -> options.contains(Permit.APPEND) && hasUnsavedSchemas(reading))
                 .findFirst();
-        return flow.each(
-                        all, PARTITIONS_AT_ONCE, reading -> registry.map(first -> completedFuture(held(reading, first)))
-                                .orElseGet(() -> save(reading, deadlineMs, options)))
-                .thenApply(progress -> {
-                    Map<String, List<Progress>> byTopic = new TreeMap<>();
-                    readings.keySet().forEach(name -> byTopic.put(name, new ArrayList<>()));
-                    for (int i = 0; i < all.size(); i++) {
-                        byTopic.get(all.get(i).key().topic()).add(progress.get(i));
+        Flow.Gate partitions = new Flow.Gate(flow, PARTITIONS_AT_ONCE);
+        Map<String, List<Progress>> byTopic = new TreeMap<>();
+        return flow.each(readings.keySet(), PARTITIONS_AT_ONCE, name -> registry.map(
+                                first -> completedFuture(readings.get(name).stream()
+                                        .map(reading -> held(reading, first))
+                                        .toList()))
+                        .orElseGet(() -> saveTopic(readings.get(name), partitions, deadlineMs, options))
+                        .thenAccept(progress -> byTopic.put(name, progress)))
+                .thenApply(saved -> byTopic);
+    }
+
+    private CompletableFuture<List<Progress>> saveTopic(
+            List<Reading> topic, Flow.Gate partitions, long deadlineMs, Set<Permit> options) {
+        return Stages.branch(
+                options.contains(Permit.APPEND) && isRecreated(topic)
+                        ? place(topic, deadlineMs, options)
+                        : completedFuture(KeyPlacement.STAY),
+                placement -> {
+                    if (placement == null) {
+                        return completedFuture(topic.stream()
+                                .map(reading -> new Progress(reading.tail(), 0, true, null))
+                                .toList());
                     }
-                    return byTopic;
-                });
+                    List<Progress> before = new ArrayList<>();
+                    return flow.each(topic, placement.moves() ? 1 : PARTITIONS_AT_ONCE, reading -> before.stream()
+                            // A key can be in several partitions of the source, so each waits until the one before it
+                            // is appended.
+                            .filter(earlier -> placement.moves() && (earlier.continues() || earlier.problem() != null))
+                            .findFirst()
+                            .map(earlier -> completedFuture(
+                                    new Progress(reading.tail(), 0, earlier.continues(), earlier.problem())))
+                            .orElseGet(() -> partitions.run(() -> save(reading, placement, deadlineMs, options)))
+                            .thenApply(progress -> {
+                                before.add(progress);
+                                return progress;
+                            }));
+                },
+                failure -> completedFuture(topic.stream()
+                        .map(reading -> new Progress(
+                                reading.tail(),
+                                0,
+                                false,
+                                failure instanceof Halt halt ? halt.notice() : notSaved(failure)))
+                        .toList()));
+    }
+
+    /** A topic that a push or an export has written has another ID too, but this cluster's records. */
+    private static boolean isRecreated(List<Reading> topic) {
+        return topic.stream()
+                        .anyMatch(reading -> !reading.topic().sourceTopicId().equals(Uuid.ZERO_UUID)
+                                && !reading.key()
+                                        .topicId()
+                                        .equals(reading.topic().sourceTopicId()))
+                && topic.stream()
+                        .noneMatch(reading ->
+                                reading.tail() != null && reading.tail().equalOffset() > 0);
+    }
+
+    /** Completes with null if the next request must continue. */
+    private CompletableFuture<KeyPlacement> place(List<Reading> topic, long deadlineMs, Set<Permit> options) {
+        Optional<String> unknown =
+                topic.stream().map(Reading::unknown).filter(Objects::nonNull).findFirst();
+        if (unknown.isPresent()) {
+            return CompletableFuture.failedFuture(new Halt(StatusCode.TAIL_NOT_SAVED.of(unknown.get())));
+        } else if (topic.stream().anyMatch(tails.comparer()::isPending)) {
+            return completedFuture(null);
+        }
+        List<Range> ranges = topic.stream()
+                .map(reading -> new Range(reading.tail().savedOffset(), reading.stableOffset()))
+                .toList();
+        return flow.within(
+                Math.max(0, deadlineMs - mirror.executor().elapsedMs()),
+                tails.appender()
+                        .place(
+                                topic.get(0).topic(),
+                                topic.get(0).key().topicId(),
+                                ranges,
+                                options.contains(Permit.DRY_RUN)),
+                null);
     }
 
     private boolean hasUnsavedSchemas(Reading reading) {
@@ -171,7 +245,8 @@ public final class TailSalvage {
                         StatusCode.REGISTRY_TAIL.of(registry.topic().name()));
     }
 
-    private CompletableFuture<Progress> save(Reading reading, long deadlineMs, Set<Permit> options) {
+    private CompletableFuture<Progress> save(
+            Reading reading, KeyPlacement placement, long deadlineMs, Set<Permit> options) {
         Tail tail = reading.tail();
         Progress none = new Progress(tail, 0, false, null);
         if (reading.unknown() != null) {
@@ -180,7 +255,8 @@ public final class TailSalvage {
         if (tails.comparer().isPending(reading)) {
             return completedFuture(new Progress(tail, 0, true, null));
         }
-        if (tail.unsaved() > 0 && reading.key().partition() >= reading.topic().partitions()) {
+        boolean placed = options.contains(Permit.APPEND) && isRecreated(List.of(reading));
+        if (tail.unsaved() > 0 && reading.key().partition() >= reading.topic().partitions() && !placed) {
             return completedFuture(none.end(StatusCode.TAIL_NEEDS_PARTITIONS.of(
                     source.partitions(reading.key().topic()))));
         }
@@ -191,7 +267,7 @@ public final class TailSalvage {
                                 || (mirror.executor().elapsedMs() >= deadlineMs
                                         && (!sum.isInGap() || sum.tail().savedOffset() == tail.savedOffset())),
                         sum -> (options.contains(Permit.APPEND)
-                                        ? append(reading, sum, to, options)
+                                        ? append(reading, placement, sum, to, options)
                                         : step(reading, sum, to))
                                 .exceptionally(failure -> sum.end(notSaved(failure))))
                 .thenApply(sum ->
@@ -210,7 +286,8 @@ public final class TailSalvage {
                 });
     }
 
-    private CompletableFuture<Progress> append(Reading reading, Progress sum, long to, Set<Permit> options) {
+    private CompletableFuture<Progress> append(
+            Reading reading, KeyPlacement placement, Progress sum, long to, Set<Permit> options) {
         boolean dryRun = options.contains(Permit.DRY_RUN);
         boolean onlyCounts = keepsValues(reading.topic(), options);
         Transactions transactions = transactions(reading.topic(), options);
@@ -223,6 +300,7 @@ public final class TailSalvage {
                                 reading.topic(),
                                 reading.key().partition(),
                                 range(reading, from, to),
+                                placement,
                                 transactions,
                                 dryRun || onlyCounts))
                 .thenCompose(step -> onlyCounts && step.records() > 0

@@ -1,6 +1,5 @@
 package io.kagami.mirror.push.coordinator;
 
-import io.kagami.mirror.sync.configs.core.RetentionRules;
 import io.kagami.mirror.TopicOrigins;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -10,6 +9,7 @@ import io.kagami.mirror.push.core.FinalConfigs;
 import io.kagami.mirror.push.core.TargetConfigs;
 import io.kagami.mirror.sync.configs.core.DestinationConfigs;
 import io.kagami.mirror.sync.configs.core.MinIsr;
+import io.kagami.mirror.sync.configs.core.RetentionRules;
 import io.kagami.mirror.sync.configs.core.SourceReplicas;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
@@ -47,21 +47,24 @@ record NewTopicPlan(PushPeers peers, LocalTopic local, Topic target, boolean und
      */
     Template from(Template given) {
         int replicas = replicas(given.replicas());
-        FinalConfigs last = new FinalConfigs(given.configs(), own(), local.role().isMirrored() && !undo);
+        FinalConfigs last =
+                new FinalConfigs(given.configs(), own(), local.role().isMirrored() && !undo);
         TargetConfigs configs = returns() ? last.asOnSource(undo && knowsSource()) : given.configs();
         if (!target.exists()) {
             configs = new FinalConfigs(configs, own(), last.relayed()).forNewTopic();
         }
         int minIsr = Math.min(wantedMinIsr(), replicas);
         int present = MinIsr.of(configs.values());
-        boolean changes = minIsr > present || (present > replicas && configs.overridden().contains(MinIsr.KEY));
+        boolean changes =
+                minIsr > present || (present > replicas && configs.overridden().contains(MinIsr.KEY));
         return new Template(
                 replicas, changes ? configs.with(Map.of(MinIsr.KEY, Integer.toString(minIsr)), configs) : configs);
     }
 
     /** False if the source's configs could not be read, or if the topic was lost before the upgrade to format version 11. */
     private boolean knowsSource() {
-        return SourceReplicas.of(own()).isPresent() && RetentionRules.placeholderKeys(own()).isEmpty();
+        return SourceReplicas.of(own()).isPresent()
+                && RetentionRules.placeholderKeys(own()).isEmpty();
     }
 
     private int wantedMinIsr() {

@@ -29,9 +29,7 @@ import io.kagami.mirror.push.core.TargetMemory.SavedOffset;
 import io.kagami.mirror.push.core.TargetMemory.SeenOffset;
 import io.kagami.mirror.source.TargetClient;
 import io.kagami.mirror.status.TargetLog;
-import io.kagami.mirror.sync.configs.core.DestinationConfigs;
 import io.kagami.mirror.sync.configs.core.HeldRecords;
-import io.kagami.mirror.sync.configs.core.MinIsr;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.client.admin.MetadataCalls;
@@ -207,14 +205,14 @@ final class PushPlan {
         return peers.topics().template(target, local.partitions()).thenCompose(found -> {
             Template defaults = found.orElseThrow(() -> new Refused(
                     Errors.TOPIC_ALREADY_EXISTS.code(), "the topic is being created or deleted on the target"));
-            template = interrupted.isPresent() ? orSaved(defaults.replicas(), defaults.configs()) : newTopic().from(defaults);
+            template = interrupted.isPresent()
+                    ? orSaved(defaults.replicas(), defaults.configs())
+                    : newTopic().from(defaults);
             notices.add(newTopic().notice(template));
             requireBrokers();
             return survey().thenRun(() -> refusals.addAll(obstacles()));
         });
     }
-
-
 
     private NewTopicPlan newTopic() {
         return new NewTopicPlan(peers, local, target, undo);
@@ -222,12 +220,18 @@ final class PushPlan {
 
     /** Whether the push may replace a topic that a client has created anew, perhaps with the target's defaults. */
     private boolean isReplaced() {
-        return mayRecreate && earlier.isEmpty() && interrupted.isEmpty() && newTopic().isReplaced();
+        return mayRecreate
+                && earlier.isEmpty()
+                && interrupted.isEmpty()
+                && newTopic().isReplaced();
     }
 
     /** An undo does not continue such a topic, not even an empty one, unless it is as the old one was. */
     private Optional<Notice> otherShape() {
-        boolean differs = undo && isReplaced() && (target.partitions() != local.partitions() || !newTopic().from(template).equals(template));
+        boolean differs = undo
+                && isReplaced()
+                && (target.partitions() != local.partitions()
+                        || !newTopic().from(template).equals(template));
         return differs ? Optional.of(StatusCode.PUSH_TARGET_REPLACED.of()) : Optional.empty();
     }
 
@@ -258,7 +262,8 @@ final class PushPlan {
                 .thenCompose(quiet -> {
                     List<Notice> failures = earlier
                             .flatMap(Push::divergence)
-                            .or(() -> taken(target)).or(this::otherShape)
+                            .or(() -> taken(target))
+                            .or(this::otherShape)
                             .or(() -> Optional.of(
                                             StatusCode.PUSH_MORE_PARTITIONS.of(target.partitions(), local.partitions()))
                                     .filter(cause -> target.partitions() > local.partitions()))

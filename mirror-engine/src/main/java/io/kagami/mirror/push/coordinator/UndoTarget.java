@@ -1,7 +1,5 @@
 package io.kagami.mirror.push.coordinator;
 
-import io.kagami.mirror.push.coordinator.TargetTopics.Template;
-import io.kagami.mirror.sync.configs.core.SourceReplicas;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.Texts;
@@ -10,6 +8,7 @@ import io.kagami.mirror.peer.PushCalls;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups;
+import io.kagami.mirror.push.coordinator.TargetTopics.Template;
 import io.kagami.mirror.push.coordinator.TargetTopics.Topic;
 import io.kagami.mirror.push.core.ConfigChanges;
 import io.kagami.mirror.push.core.FinalConfigs;
@@ -19,6 +18,7 @@ import io.kagami.mirror.source.TargetClient;
 import io.kagami.mirror.status.TargetLog;
 import io.kagami.mirror.sync.configs.core.DestinationConfigs;
 import io.kagami.mirror.sync.configs.core.RetentionRules;
+import io.kagami.mirror.sync.configs.core.SourceReplicas;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.PushCost;
 import io.kagami.protocol.status.StatusCode;
@@ -166,7 +166,8 @@ public final class UndoTarget {
 
     /** Whether this cluster retains more than the source will. */
     public boolean keepsHistory(LocalTopic local, State state) {
-        return !retention(template(local, state).configs(), peers.localConfigs(local.name())).isEmpty();
+        return !retention(template(local, state).configs(), peers.localConfigs(local.name()))
+                .isEmpty();
     }
 
     /** The limits of the source's own retention, if this cluster keeps a longer history. See {@link PushCalls.Target#retention}. */

@@ -61,7 +61,7 @@ public record ConfigDiff(FinalConfigs last, TargetConfigs after) {
         RetentionRules.placeholderKeys(local).forEach(own::remove);
         Map<String, String> wanted = new TreeMap<>(UnsyncedConfigs.of(local));
         wanted.remove(MinIsr.KEY);
- wanted.putAll(own);
+        wanted.putAll(own);
         after.values().keySet().stream()
                 .filter(key -> EffectiveConfigs.isSyncedWhenInherited(key)
                         && local.excluded().test(key)

@@ -154,11 +154,12 @@ public record FinalConfigs(TargetConfigs original, DestinationConfigs local, boo
      */
     public TargetConfigs asOnSource(boolean exclusive) {
         Map<String, String> former = new TreeMap<>(UnsyncedConfigs.of(local));
-        former.entrySet().removeIf(each -> !original.values().containsKey(each.getKey())
-                || Offloading.KEYS.contains(each.getKey())
-                || (UnsyncedConfigs.KEPT_WHEN_INHERITED.contains(each.getKey())
-                        && !original.overridden().contains(each.getKey())
-                        && original.has(each.getKey(), each.getValue())));
+        former.entrySet()
+                .removeIf(each -> !original.values().containsKey(each.getKey())
+                        || Offloading.KEYS.contains(each.getKey())
+                        || (UnsyncedConfigs.KEPT_WHEN_INHERITED.contains(each.getKey())
+                                && !original.overridden().contains(each.getKey())
+                                && original.has(each.getKey(), each.getValue())));
         former.keySet().removeIf(key -> carriedOver(key).isPresent());
         if (!exclusive) {
             return original.withMissing(former);

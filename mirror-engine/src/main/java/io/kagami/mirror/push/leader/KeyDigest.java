@@ -95,7 +95,8 @@ final class KeyDigest {
         records[slot] = record;
     }
 
-    private static long hash(ByteBuffer key) {
+    /** It consumes the buffer. */
+    static long hash(ByteBuffer key) {
         long hash = mix(key.remaining() + 1L);
         while (key.remaining() >= Long.BYTES) {
             hash = mix(hash + key.getLong());

@@ -92,6 +92,11 @@ final class PushContext {
                 mirror.destinationConfigs(mirror.cluster().configs().overrides(topic)), mirror.isRelayed(topic));
     }
 
+    /** The partition count of this partition's topic. */
+    int partitionsOf(MirrorPartition id) {
+        return mirror.cluster().topic(id.topic()).orElseThrow().partitions();
+    }
+
     /** Whether all nodes can store {@link Traces}. */
     boolean storesTraces() {
         return mirror.cluster().supports(Feature.FORMAT_11);

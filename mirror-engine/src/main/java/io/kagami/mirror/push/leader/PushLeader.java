@@ -27,6 +27,7 @@ import io.kagami.mirror.push.core.Push;
 import io.kagami.mirror.push.core.PushProgress;
 import io.kagami.mirror.source.RangeReader;
 import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.SourceKey;
 import io.kagami.mirror.status.PushStatus;
 import io.kagami.protocol.MirrorMessages.ReplicaFinding;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsResponse;
@@ -206,6 +207,27 @@ public final class PushLeader implements PushCalls {
         return context.flow()
                 .on(Flow.attempt(new TailAppend(context, partition, append)::run))
                 .whenComplete((step, failure) -> appending.remove(partition));
+    }
+
+    @Override
+    public CompletionStage<NewKeyStep> newKeys(MirrorPartition partition, int sourcePartition, TailRange range) {
+        SourceKey key = new SourceKey(partition.topic(), range.sourceTopicId(), sourcePartition);
+        int partitions = context.partitionsOf(partition);
+        return context.client().metadata(partition.topic()).thenCompose(leaders -> context.comparer()
+                .read(
+                        key,
+                        range.fromOffset(),
+                        range.toOffset(),
+                        read -> completedFuture(KeyScans.ofNew(read, range.fromOffset(), partitions))));
+    }
+
+    @Override
+    public CompletionStage<OldKeyStep> oldKeys(MirrorPartition partition, long fromOffset, List<Long> wanted) {
+        LeaderLog log = logOf(partition);
+        int partitions = context.partitionsOf(partition);
+        return CompletableFuture.supplyAsync(
+                () -> KeyScans.ofOld(log, fromOffset, partition.partition(), partitions, new HashSet<>(wanted)),
+                mirror.pushes().readers(log.view(), fromOffset));
     }
 
     @Override

@@ -19,6 +19,7 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.common.utils.internals.ByteBufferOutputStream;
 
 /**
@@ -32,6 +33,14 @@ record TailAppend(PushContext context, MirrorPartition id, Append request) {
 
     /** Producers use epochs from -1 on. */
     private static final short FIRST_TAG = Short.MIN_VALUE;
+
+    private static final short LAST_TAG = -2;
+
+    /**
+     * @param lastOffset of the last record that belongs into this partition
+     * @param records also those that do not
+     */
+    private record Collected(long lastOffset, int records) {}
 
     CompletableFuture<AppendStep> run() {
         TailRange range = request.range();
@@ -49,15 +58,11 @@ record TailAppend(PushContext context, MirrorPartition id, Append request) {
                         : copy(earlier.scanOffset()));
     }
 
-    /** Several partitions of the source can share one here. */
+    /** Several partitions of the source can share one here. Those whose home is another partition count down. */
     private short tag() {
-        return (short) (FIRST_TAG
-                + request.sourcePartition()
-                        / context.mirror()
-                                .cluster()
-                                .topic(id.topic())
-                                .orElseThrow()
-                                .partitions());
+        int partitions = context.partitionsOf(id);
+        int source = request.sourcePartition();
+        return (short) (source % partitions == id.partition() ? FIRST_TAG + source / partitions : LAST_TAG - source);
     }
 
     /** An append without a response may be in the log, so the search begins when the log is committed. */
@@ -93,10 +98,11 @@ record TailAppend(PushContext context, MirrorPartition id, Append request) {
         TailRange range = request.range();
         SourceKey key = new SourceKey(id.topic(), range.sourceTopicId(), request.sourcePartition());
         short tag = tag();
+        int partitions = context.partitionsOf(id);
         return context.comparer()
                 .read(key, range.fromOffset(), Math.min(range.toOffset(), range.fromOffset() + OFFSETS_MAX), read -> {
                     ByteBufferOutputStream out = new ByteBufferOutputStream(0);
-                    AppendStep step = encode(read, tag, scanOffset, out);
+                    AppendStep step = encode(read, tag, partitions, scanOffset, out);
                     return out.position() == 0
                             ? completedFuture(step)
                             : context.mirror()
@@ -112,7 +118,8 @@ record TailAppend(PushContext context, MirrorPartition id, Append request) {
     }
 
     /** On a reader thread. */
-    private AppendStep encode(LogComparer.Committed read, short tag, long scanOffset, ByteBufferOutputStream out) {
+    private AppendStep encode(
+            LogComparer.Committed read, short tag, int partitions, long scanOffset, ByteBufferOutputStream out) {
         long records = 0;
         long transactional = 0;
         PlainBatches plain = new PlainBatches();
@@ -120,14 +127,12 @@ record TailAppend(PushContext context, MirrorPartition id, Append request) {
             for (BatchView batch : read.batches().stream()
                     .filter(each -> RemoteSalvage.isInTail(each, request.range()))
                     .toList()) {
-                long last = collect(new LazyRecords(decompression, batch), read.nextOffset(), plain);
-                int count = plain.count();
-                if (count == 0) {
+                Collected found = collect(new LazyRecords(decompression, batch), read.nextOffset(), partitions, plain);
+                if (found.records() == 0) {
                     continue;
                 }
-                ByteBuffer built = plain.build(request.dryRun() ? Codec.NONE : batch.codec());
                 Transactions choice = batch.transactional() ? request.transactions() : Transactions.APPEND;
-                transactional += batch.transactional() ? count : 0;
+                transactional += batch.transactional() ? found.records() : 0;
                 if (choice == Transactions.STOP) {
                     return new AppendStep(
                             Math.max(request.range().fromOffset(), batch.baseOffset()),
@@ -136,18 +141,24 @@ record TailAppend(PushContext context, MirrorPartition id, Append request) {
                             records,
                             transactional);
                 }
+                int count = plain.count();
+                if (count == 0) {
+                    continue;
+                }
+                ByteBuffer built = plain.build(request.dryRun() ? Codec.NONE : batch.codec());
                 records += choice == Transactions.APPEND ? count : 0;
                 if (choice == Transactions.APPEND && !request.dryRun()) {
-                    out.write(PlainBatches.tag(built, tag, (int) last & Integer.MAX_VALUE));
+                    out.write(PlainBatches.tag(built, tag, (int) found.lastOffset() & Integer.MAX_VALUE));
                 }
             }
         }
         return new AppendStep(read.nextOffset(), scanOffset, read.lastHash(), records, transactional);
     }
 
-    /** Adds the records of the range, and returns the offset of the last. */
-    private long collect(LazyRecords batch, long toOffset, PlainBatches plain) {
+    /** Adds the records of the range that belong into this partition. */
+    private Collected collect(LazyRecords batch, long toOffset, int partitions, PlainBatches plain) {
         long last = -1;
+        int records = 0;
         while (batch.next() && batch.offset() < toOffset) {
             if (batch.offset() >= request.range().fromOffset()) {
                 if (RegistryTopics.isSchemaKey(batch.record().key())) {
@@ -156,10 +167,25 @@ record TailAppend(PushContext context, MirrorPartition id, Append request) {
                             Errors.INVALID_REQUEST.code(),
                             "they include a registry's schemas, whose IDs can conflict with newer ones; salvage this topic without --append");
                 }
-                plain.append(batch.record());
-                last = batch.offset();
+                records++;
+                if (partitionOf(batch.record().key(), partitions) == id.partition()) {
+                    plain.append(batch.record());
+                    last = batch.offset();
+                }
             }
         }
-        return last;
+        return new Collected(last, records);
+    }
+
+    private int partitionOf(ByteBuffer key, int partitions) {
+        int home = request.sourcePartition() % partitions;
+        if (key == null || request.placement() == null) {
+            return home;
+        }
+        return request.placement()
+                .partitionOf(Utils.toArray(key), KeyDigest.hash(key), home, partitions)
+                .orElseThrow(() -> new Refused(
+                        Errors.INVALID_REQUEST.code(),
+                        "the source's records have changed since their keys were placed; repeat the command"));
     }
 }

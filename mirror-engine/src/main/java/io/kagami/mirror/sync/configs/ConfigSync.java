@@ -1,6 +1,5 @@
 package io.kagami.mirror.sync.configs;
 
-import io.kagami.mirror.sync.configs.core.SourceReplicas;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -21,6 +20,7 @@ import io.kagami.mirror.sync.configs.core.HeldRecords;
 import io.kagami.mirror.sync.configs.core.Offloading;
 import io.kagami.mirror.sync.configs.core.RetentionRules;
 import io.kagami.mirror.sync.configs.core.SourcePolicy;
+import io.kagami.mirror.sync.configs.core.SourceReplicas;
 import io.kagami.mirror.sync.configs.core.SubstituteConfigs;
 import io.kagami.mirror.sync.configs.core.UnsyncedConfigs;
 import io.kagami.mirror.sync.timer.SyncTimer;

@@ -1,6 +1,5 @@
 package io.kagami.mirror.sync.configs;
 
-import io.kagami.mirror.sync.configs.core.SourceReplicas;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.source.SourceConfigs;
@@ -9,6 +8,7 @@ import io.kagami.mirror.sync.configs.core.ConfigRules.Change;
 import io.kagami.mirror.sync.configs.core.DestinationConfigs;
 import io.kagami.mirror.sync.configs.core.EffectiveConfigs;
 import io.kagami.mirror.sync.configs.core.RetentionRules;
+import io.kagami.mirror.sync.configs.core.SourceReplicas;
 import io.kagami.mirror.sync.configs.core.UnsyncedConfigs;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.Notice;
@@ -62,7 +62,7 @@ public final class TopicOverrides {
                 // A push can be planned before the first sync.
                 if (source != null && mirror.cluster().supports(Feature.FORMAT_11)) {
                     UnsyncedConfigs.mark(overrides, blank, source);
- overrides.putAll(SourceReplicas.change(overrides, configs.replicas(topic)));
+                    overrides.putAll(SourceReplicas.change(overrides, configs.replicas(topic)));
                 }
                 byTopic.put(topic, new Initial(overrides, source == null ? unreadWarning(topic) : null));
             }

@@ -8,6 +8,7 @@ import io.kagami.mirror.peer.PushCalls.Transactions;
 import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.push.coordinator.UndoTarget;
+import io.kagami.mirror.push.core.KeyPlacement;
 import io.kagami.mirror.push.core.SavedTarget;
 import io.kagami.mirror.status.TargetLog;
 import io.kagami.mirror.undo.core.UndoPlan;
@@ -22,7 +23,6 @@ import java.util.function.IntToLongFunction;
 import java.util.function.LongConsumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
-import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
 /** The steps of an undo between a topic's stop and its push. Both can be repeated. Used on the mirror's loop only. */
@@ -92,31 +92,32 @@ record StoppedTopic(UndoContext context, LocalTopic topic) {
                                                 plan().mirroredEnds().get(partition))))
                                 .toList());
                     }
-                    // The partitions that share a log here take turns.
-                    return context.flow()
+                    return context.place(topic, source, false).thenCompose(placement -> context.flow()
                             .each(
                                     partitions,
-                                    source.logs().size() > topic.partitions() ? 1 : UndoContext.TOPICS_AT_ONCE,
+                                    // The partitions that share a log here take turns.
+                                    placement.moves() || source.logs().size() > topic.partitions()
+                                            ? 1
+                                            : UndoContext.TOPICS_AT_ONCE,
                                     partition -> append(
-                                            source.topic().id(),
-                                            partition,
-                                            from.applyAsLong(partition),
-                                            source.logs().get(partition),
-                                            onAppended));
+                                            source, partition, from.applyAsLong(partition), placement, onAppended)));
                 })
                 .thenCompose(ranges ->
                         store(plan -> plan.with(new SavedTarget(source.topic().id(), ranges, !plan.hasPoint()))));
     }
 
     private CompletableFuture<SavedTarget.Range> append(
-            Uuid sourceTopicId, int partition, long from, TargetLog log, LongConsumer onAppended) {
+            UndoTarget.State source, int partition, long from, KeyPlacement placement, LongConsumer onAppended) {
+        TargetLog log = source.logs().get(partition);
         long to = log.endOffset();
         return context.flow()
                 .iterate(from, next -> next >= to || log.isEmpty(), next -> context.appender()
                         .step(
                                 topic,
                                 partition,
-                                new TailRange(topic.desiredIndex(), sourceTopicId, from, List.of(), next, to),
+                                new TailRange(
+                                        topic.desiredIndex(), source.topic().id(), from, List.of(), next, to),
+                                placement,
                                 Transactions.APPEND,
                                 false)
                         .thenApply(step -> {

@@ -10,6 +10,8 @@ import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.push.coordinator.Pushes;
 import io.kagami.mirror.push.coordinator.UndoTarget;
+import io.kagami.mirror.push.core.KeyPlacement;
+import io.kagami.mirror.push.core.SavedTarget;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.sync.Syncs;
@@ -86,6 +88,18 @@ record UndoContext(
                         Set.of(UndoPlan.Position.STOPPING, UndoPlan.Position.STOPPED, UndoPlan.Position.PUSHED)
                                 ::contains)
                 .isPresent();
+    }
+
+    /** Where the keys of the source's topic go, if it was recreated. Fails with a {@link Halt} if one has no place. */
+    CompletableFuture<KeyPlacement> place(LocalCluster.LocalTopic topic, UndoTarget.State source, boolean dryRun) {
+        return appender.place(
+                topic,
+                source.topic().id(),
+                source.logs().stream()
+                        .map(log -> new SavedTarget.Range(
+                                log.startOffset(), dryRun ? log.lastStableOffset() : log.endOffset()))
+                        .toList(),
+                dryRun);
     }
 
     /** The unacknowledged deletions of the topics' records. */

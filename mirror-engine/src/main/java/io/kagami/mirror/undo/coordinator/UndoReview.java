@@ -214,10 +214,16 @@ final class UndoReview {
                     }
                     return new UndoPreview(context, review, review.plan(request.toTimeMs())).notices(cost);
                 })
+                .thenCompose(found -> requirePlaces(review).thenApply(placed -> found))
                 .thenAccept(found -> {
                     requireNoReaders(found);
                     notices.put(review.topic().name(), found);
                 });
+    }
+
+    /** Fails with a {@link Halt} if the undo would append a key that has no place. A return to a point appends nothing. */
+    CompletableFuture<?> requirePlaces(TopicReview review) {
+        return past == null ? context.place(review.topic(), review.source(), true) : completedFuture(null);
     }
 
     /** Kafka neither shows a consumer without a group, nor can it hide the empty records from one. So only the operator can rule it out. */

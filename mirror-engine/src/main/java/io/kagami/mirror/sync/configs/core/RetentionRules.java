@@ -50,13 +50,15 @@ public final class RetentionRules {
             COMPACTION_HELD,
             ACCEPTED,
             SOURCE_POLICY,
-            SOURCE_MIN_ISR, SOURCE_REPLICAS, SOURCE_CONFIGS,
+            SOURCE_MIN_ISR,
+            SOURCE_REPLICAS,
+            SOURCE_CONFIGS,
             SUBSTITUTES,
             StartOffsets.CONFIG);
 
     /** The markers that DescribeConfigs omits, so that no tool takes them for a drift of the topic's configs. */
-    public static final Set<String> HIDDEN_MARKERS =
-            Set.of(COMPACTION_HELD, ACCEPTED, SOURCE_POLICY, SOURCE_MIN_ISR, SOURCE_REPLICAS, SOURCE_CONFIGS, SUBSTITUTES);
+    public static final Set<String> HIDDEN_MARKERS = Set.of(
+            COMPACTION_HELD, ACCEPTED, SOURCE_POLICY, SOURCE_MIN_ISR, SOURCE_REPLICAS, SOURCE_CONFIGS, SUBSTITUTES);
 
     static final String POLICY = "cleanup.policy";
     private static final String RETENTION_MS = "retention.ms";

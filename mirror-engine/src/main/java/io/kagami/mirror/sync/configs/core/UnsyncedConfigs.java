@@ -54,7 +54,9 @@ public final class UnsyncedConfigs {
         if (overridden && (topic.excluded().test(key) || topic.problem().apply(key, value) != null)) {
             return true;
         }
-        return !overridden && KEPT_WHEN_INHERITED.contains(key) && !value.equals(topic.defaults().apply(key));
+        return !overridden
+                && KEPT_WHEN_INHERITED.contains(key)
+                && !value.equals(topic.defaults().apply(key));
     }
 
     /** Whether the key means nothing on another cluster. */
