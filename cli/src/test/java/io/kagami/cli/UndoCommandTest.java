@@ -9,10 +9,14 @@ import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.status.MirrorOperation;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class UndoCommandTest {
     private final ShellRun shell = new ShellRun();
@@ -52,6 +56,28 @@ class UndoCommandTest {
         respond(Errors.NONE, StatusCode.UNDO_RECREATES.of());
         assertThat(undo("--timeout 1m")).isZero();
         assertThat(shell.cluster.lastCommand.options()).isEmpty();
+    }
+
+    @Test
+    void aClientFileIsSentButNeverPrinted(@TempDir Path directory) throws IOException {
+        Path file = Files.writeString(
+                directory.resolve("admin.properties"),
+                """
+                security.protocol=SASL_PLAINTEXT
+                sasl.mechanism=PLAIN
+                sasl.username=admin
+                sasl.password=hunter2
+                """);
+        respond(Errors.INVALID_REQUEST, StatusCode.UNDO_UNFINISHED.of());
+        shell.live = true;
+
+        assertThat(undo("--yes --source-config " + file)).isOne();
+
+        assertThat(shell.cluster.lastCommand.options()).containsExactly("source-config");
+        assertThat(shell.cluster.lastCommand.sourceConfig().values().get("sasl.jaas.config"))
+                .contains("hunter2");
+        assertThat(shell.out()).containsIgnoringWhitespaces("--source-config");
+        assertThat(shell.out() + shell.err() + shell.cluster.lastCommand).doesNotContain("hunter2");
     }
 
     private void showBeforeResponse(Notice step) {

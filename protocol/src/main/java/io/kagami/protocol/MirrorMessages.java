@@ -56,6 +56,14 @@ public final class MirrorMessages {
         }
     }
 
+    /** The entries of a client file. Printing shows the keys only. */
+    public record SourceConfig(Map<String, String> values) {
+        @Override
+        public String toString() {
+            return "SourceConfig" + values.keySet();
+        }
+    }
+
     /** A null value deletes its key. Printing shows the keys only. */
     public record AlterClusterMirrorRequest(String mirror, Map<String, String> changes) implements MirrorRequest {
         @Override
@@ -149,6 +157,7 @@ public final class MirrorMessages {
      * @param overrides the options {@code covered-offsets} and {@code no-offset-gap}, of which the same is true
      * @param toTimeMs the time to which an undo returns the topics, or null
      * @param keptIds the items that an accept removes; empty for all that the topics have now
+     * @param sourceConfig with which an undo logs in to the source, or null. It needs the option {@code source-config}, which an earlier release refuses.
      */
     public record MirrorTopicsRequest(
             String mirror,
@@ -162,7 +171,8 @@ public final class MirrorMessages {
             @Tag(4) boolean latestOffsets,
             @Tag(5) List<String> overrides,
             @Tag(6) Long toTimeMs,
-            @Tag(7) List<String> keptIds)
+            @Tag(7) List<String> keptIds,
+            @Tag(8) SourceConfig sourceConfig)
             implements MirrorRequest {
         /** Begins the option that carries {@code timeoutMs} to and from releases without that field. */
         public static final String TIMEOUT_OPTION = "timeout-ms=";
@@ -234,7 +244,8 @@ public final class MirrorMessages {
                     latestOffsets,
                     overrides,
                     null,
-                    List.of());
+                    List.of(),
+                    null);
         }
 
         public MirrorTopicsRequest withToTime(Long timeMs) {
@@ -250,7 +261,25 @@ public final class MirrorMessages {
                     latestOffsets,
                     overrides,
                     timeMs,
-                    keptIds);
+                    keptIds,
+                    sourceConfig);
+        }
+
+        public MirrorTopicsRequest withSourceConfig(SourceConfig config) {
+            return new MirrorTopicsRequest(
+                    mirror,
+                    topics,
+                    exclude,
+                    options,
+                    operationId,
+                    timeoutMs,
+                    maxLagMs,
+                    offsetGap,
+                    latestOffsets,
+                    overrides,
+                    toTimeMs,
+                    keptIds,
+                    config);
         }
 
         public MirrorTopicsRequest withKeptIds(List<String> ids) {
@@ -266,7 +295,8 @@ public final class MirrorMessages {
                     latestOffsets,
                     overrides,
                     toTimeMs,
-                    ids);
+                    ids,
+                    sourceConfig);
         }
 
         public MirrorTopicsRequest withOverrides(List<String> others) {

@@ -329,7 +329,7 @@ public final class BrokerMirrors implements AutoCloseable {
         ScrubHandler scrubs = new ScrubHandler(cluster, scrub, damage());
         return new CommandTable.Handlers(
                 new MirrorHandler(cluster, engine, engine, admission, topicConfigs::defaultValue),
-                new PushHandler(cluster, engine),
+                new PushHandler(cluster, engine, admission),
                 new InspectionHandler(
                         cluster,
                         lazyTopics,

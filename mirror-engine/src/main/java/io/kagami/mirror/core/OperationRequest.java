@@ -1,8 +1,11 @@
 package io.kagami.mirror.core;
 
 import io.kagami.protocol.status.MirrorOperation;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 
 /**
  * A start, stop, drain, restore, push, handover, undo or accept. A repeated request finds the operation of the first by its id.
@@ -10,12 +13,23 @@ import java.util.Set;
  * @param timeoutMs how long a drain waits
  * @param offsetGap with {@link Permit#OFFSET_GAP}, the offsets to skip, or {@code OffsetGap.AUTO}; otherwise 0
  * @param toTimeMs with {@link Permit#TO_POINT}, the time to which an undo returns; otherwise 0
+ * @param credentials with {@link Permit#SOURCE_CONFIG}, the security keys with which an undo writes to the source, with secrets encrypted; otherwise empty
  */
 public record OperationRequest(
-        String id, MirrorOperation.Kind kind, TopicRequest selection, long timeoutMs, long offsetGap, long toTimeMs) {
+        String id,
+        MirrorOperation.Kind kind,
+        TopicRequest selection,
+        long timeoutMs,
+        long offsetGap,
+        long toTimeMs,
+        Map<String, String> credentials) {
+    public OperationRequest {
+        credentials = credentials == null ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(credentials));
+    }
+
     public OperationRequest(
             String id, MirrorOperation.Kind kind, TopicRequest selection, long timeoutMs, long offsetGap) {
-        this(id, kind, selection, timeoutMs, offsetGap, 0);
+        this(id, kind, selection, timeoutMs, offsetGap, 0, Map.of());
     }
 
     public OperationRequest(String id, MirrorOperation.Kind kind, TopicRequest selection, long timeoutMs) {
@@ -63,7 +77,7 @@ public record OperationRequest(
     }
 
     public OperationRequest withOffsetGap(long offsets) {
-        return new OperationRequest(id, kind, selection, timeoutMs, offsets, toTimeMs);
+        return new OperationRequest(id, kind, selection, timeoutMs, offsets, toTimeMs, credentials);
     }
 
     public OperationRequest withPermits(Set<Permit> permits) {
@@ -73,7 +87,14 @@ public record OperationRequest(
                 new TopicRequest(selection.topics(), selection.exclude(), permits),
                 timeoutMs,
                 offsetGap,
-                toTimeMs);
+                toTimeMs,
+                credentials);
+    }
+
+    /** Leaves the credentials out. */
+    @Override
+    public String toString() {
+        return "OperationRequest[" + List.of(id, kind, selection, timeoutMs, offsetGap, toTimeMs) + "]";
     }
 
     public boolean isDryRun() {

@@ -55,6 +55,8 @@ public enum Permit {
     ACCEPT_MARKERS("accept-markers"),
     /** The operator vouches that no consumer without a group reads the topics of an undo. */
     CONSUMERS_STOPPED("consumers-stopped"),
+    /** An undo has credentials of its own for the source. It is stored from format version 11. */
+    SOURCE_CONFIG("source-config"),
     /** A salvage appends the tail to the topic instead of writing files. This and the next two are never stored. */
     APPEND("append"),
     SKIP_TRANSACTIONS("skip-transactions"),

@@ -31,7 +31,7 @@ public interface FailoverStore {
         KEPT(7),
         /** A write requires format version 11, as does one of the next. */
         PLACEMENTS(16),
-        UNDO_RUNS(17);
+        UNDO_UNITS(17);
 
         private final int code;
 

@@ -64,6 +64,8 @@ import org.slf4j.LoggerFactory;
 /** All mirrors of this broker, one {@link MirrorLoop} each. */
 public final class RunningMirrors implements MirrorEngine, Coordinators {
     private static final Logger LOG = LoggerFactory.getLogger(RunningMirrors.class);
+    private static final String CLIENT_ID = "kagami-mirror-";
+    private static final String UNDO_CLIENT_ID = "kagami-undo-";
     private static final long CHECKPOINT_WAIT_MS = 3_000;
     private static final long CLOSE_WAIT_MS = 5000;
     /** How long another node may take for a request. */
@@ -207,15 +209,15 @@ public final class RunningMirrors implements MirrorEngine, Coordinators {
     }
 
     private ClusterClient client(String mirror, MirrorConfig stored) {
-        return client(mirror, stored, credentials.security(mirror, stored.security()));
+        return client(CLIENT_ID + mirror, stored, credentials.security(mirror, stored.security()));
     }
 
     /** For a mirror that does not exist, whose configuration is in clear text. */
     ClusterClient planClient(String mirror, MirrorConfig requested) {
-        return client(mirror, requested, credentials.securityAsGiven(requested.security()));
+        return client(CLIENT_ID + mirror, requested, credentials.securityAsGiven(requested.security()));
     }
 
-    private ClusterClient client(String mirror, MirrorConfig config, ClientSecurity security) {
+    private ClusterClient client(String clientId, MirrorConfig config, ClientSecurity security) {
         if (!config.problems().isEmpty()) {
             return new DisabledClient(
                     "invalid stored " + MirrorConfig.invalid(config.problems()).getMessage()
@@ -224,7 +226,7 @@ public final class RunningMirrors implements MirrorEngine, Coordinators {
         ClusterClient source = new NettyClusterClient(
                 new ClientOptions(
                         config.bootstrapServers(),
-                        "kagami-mirror-" + mirror,
+                        clientId,
                         Duration.ofMillis(config.requestTimeoutMs()),
                         Duration.ofMillis(config.setupTimeoutMs()),
                         config.receiveBufferBytes(),
@@ -254,6 +256,9 @@ public final class RunningMirrors implements MirrorEngine, Coordinators {
         LeaderContext context = context(spec.name(), config, loop, registry);
         context.settings().setTransactional(spec.transactional());
         Mirror mirror = new Mirror(context, budget, client(spec.name(), config), spec.sourceClusterId(), peers);
+        mirror.source()
+                .connectUndosWith(stored -> client(
+                        UNDO_CLIENT_ID + spec.name(), context.config(), credentials.security(spec.name(), stored)));
         mirrors.put(spec.name(), new Entry(spec, loop, mirror, new AtomicBoolean()));
         loop.post(mirror::begin);
     }

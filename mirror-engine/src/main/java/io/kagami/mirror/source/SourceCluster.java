@@ -45,6 +45,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
@@ -74,6 +75,10 @@ public final class SourceCluster {
 
     private SourceShares shares;
     private ClusterClient client;
+
+    /** Null for a mirror that is only planned. */
+    private UndoClients undoClients;
+
     private final Consumer<String> onWrongCluster;
     private final Map<String, Topic> topics = new HashMap<>();
     private Set<String> mirrorMakerAliases = Set.of();
@@ -171,6 +176,7 @@ public final class SourceCluster {
             pinned = expected;
         }
         old.close();
+        closeUndoClients();
     }
 
     /** Requests the named topics, or all for null. It succeeds only after the cluster id is pinned and verified. */
@@ -256,6 +262,32 @@ public final class SourceCluster {
     /** A change of the connection settings replaces it, so it must not be kept. */
     public ClusterClient client() {
         return client;
+    }
+
+    /** @param connect takes an undo's sealed credentials */
+    public void connectUndosWith(Function<Map<String, String>, ClusterClient> connect) {
+        undoClients = new UndoClients(mirror, connect);
+        target.ifPresent(separate -> separate.connectUndosWith(connect));
+    }
+
+    /** As {@link #client()}, but with an undo's credentials if there are any. It reaches the brokers that the mirror's own client has verified. */
+    ClusterClient client(Map<String, String> credentials) {
+        if (credentials.isEmpty()) {
+            return client;
+        }
+        ClusterClient other = undoClients.of(credentials);
+        other.learn(nodes());
+        return other;
+    }
+
+    Map<String, String> credentialsFor(String topic) {
+        return UndoClients.credentialsFor(mirror, topic);
+    }
+
+    private void closeUndoClients() {
+        if (undoClients != null) {
+            undoClients.closeAll();
+        }
     }
 
     public SourceFaults faults() {
@@ -730,6 +762,7 @@ public final class SourceCluster {
     public void close() {
         target.ifPresent(SourceCluster::close);
         client.close();
+        closeUndoClients();
     }
 
     Flow flow() {

@@ -6,6 +6,7 @@ import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.client.ClusterClient;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.client.Reply;
@@ -17,6 +18,7 @@ import io.kagami.protocol.client.admin.Result;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.apache.kafka.common.acl.AclOperation;
@@ -25,19 +27,44 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Sends requests over the mirror's shared connections. Its futures complete on the loop, and it is used there only. */
-public record TargetClient(Flow flow, SourceCluster cluster) {
+/**
+ * Sends requests over the mirror's shared connections, or those of an undo. Its futures complete on the loop, and it is used there only.
+ *
+ * @param credentials an undo's, sealed; empty for the mirror's own
+ */
+public record TargetClient(Flow flow, SourceCluster cluster, Map<String, String> credentials) {
+    public TargetClient(Flow flow, SourceCluster cluster) {
+        this(flow, cluster, Map.of());
+    }
+
+    public TargetClient with(Map<String, String> other) {
+        return new TargetClient(flow, cluster, other);
+    }
+
+    /** With the credentials of the undo that is writing the topic, if that has some. */
+    public TargetClient forTopic(String topic) {
+        return with(cluster.credentialsFor(topic));
+    }
+
+    private ClusterClient client() {
+        return cluster.client(credentials);
+    }
+
+    CompletableFuture<Endpoint> coordinator(String group) {
+        return flow.on(client().coordinator((byte) 0, group)).thenApply(node -> Endpoint.of(client(), node.id()));
+    }
+
     /** Also verifies the cluster id, and refreshes the topic's leaders. */
     public CompletableFuture<ClusterMetadata> metadata(String topic) {
         return flow.on(cluster.sharedMetadata(List.of(topic)));
     }
 
     public <R> CompletableFuture<R> send(int node, Call<R> call) {
-        return send(Endpoint.of(cluster.client(), node), call);
+        return send(Endpoint.of(client(), node), call);
     }
 
     public <R> CompletableFuture<R> sendToAny(Call<R> call) {
-        return send(Endpoint.anyOf(cluster.client()), call);
+        return send(Endpoint.anyOf(client()), call);
     }
 
     public <R> CompletableFuture<R> send(Endpoint endpoint, Call<R> call) {
@@ -47,12 +74,12 @@ public record TargetClient(Flow flow, SourceCluster cluster) {
     }
 
     public <T> CompletableFuture<T> send(int node, ApiMessage request, int versionMax, Class<T> type) {
-        return response(cluster.client().send(node, request, versionMax), type);
+        return response(client().send(node, request, versionMax), type);
     }
 
     /** A connection of the caller's own, whose cluster id is verified. */
     public CompletableFuture<Connection> connect(int broker) {
-        return flow.on(cluster.client().connect(broker))
+        return flow.on(client().connect(broker))
                 .thenCompose(connection -> send(connection::send, MetadataCalls.clusterId())
                         .thenApply(clusterId -> {
                             if (!cluster.trusted(clusterId)) {
@@ -64,7 +91,7 @@ public record TargetClient(Flow flow, SourceCluster cluster) {
     }
 
     public <T> CompletableFuture<T> sendToAny(ApiMessage request, Class<T> type) {
-        return response(cluster.client().sendToAny(request), type);
+        return response(client().sendToAny(request), type);
     }
 
     /** For a response without records, which outlives its buffer. */

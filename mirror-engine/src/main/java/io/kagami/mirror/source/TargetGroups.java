@@ -44,9 +44,7 @@ public final class TargetGroups {
     }
 
     private <T> CompletableFuture<T> onCoordinator(String group, Function<Endpoint, CompletableFuture<T>> exchange) {
-        return requests.run(() -> client.cluster()
-                .coordinator(group)
-                .thenCompose(node -> exchange.apply(Endpoint.of(client.cluster().client(), node.id()))));
+        return requests.run(() -> client.coordinator(group).thenCompose(exchange));
     }
 
     private <T> CompletableFuture<T> send(String group, Call<T> call) {

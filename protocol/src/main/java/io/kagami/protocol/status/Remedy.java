@@ -410,8 +410,9 @@ public enum Remedy {
     REVIEW_KEPT("Review it with `kagami mirrors kept NAME`"),
     UNDO_TO_POINT(
             "To undo what it has mirrored, such as bad records, a group reset or a purge, add --to with a time before the mistake"),
-    UNDO_AGAIN(
-            "Fix the cause, such as a running producer. Then repeat the undo without --to, which continues where it has ended"),
+    LEND_RIGHTS(
+            "Add --source-config with the client file of a principal that has these rights, or grant them to the one in use"),
+    UNDO_AGAIN("Fix the cause. Then repeat the undo without --to, which continues where it has ended"),
     SELECT_SHARING_TOPICS("Add them to --topics, or add --force if their transactions may become partial"),
     RECOVER_POINT("If you have a backup, return the topic from it as in docs/operate/backup.md"),
     FAIL_BACK("To return it to Kafka, see docs/mirror/failback.md"),

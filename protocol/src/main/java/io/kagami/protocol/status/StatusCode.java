@@ -1161,6 +1161,13 @@ public enum StatusCode {
             "the topic has been failed over, so applications may be using it on this cluster",
             Remedy.FAIL_BACK),
     UNDO_IMPOSSIBLE(DIFFERS, "the topic cannot be undone: {reason}", Remedy.RECOVER_POINT),
+    UNDO_DENIED(
+            DIFFERS,
+            "the undo lacks rights on the source<; on the topic: {onTopic}><; READ on the groups {groups}><; on the cluster: {onCluster}>",
+            Remedy.LEND_RIGHTS),
+    UNDO_CONFIG_REAPPLIED(
+            DIFFERS,
+            "somebody has set {configs} on the source during the undo, which removes the returned records; correct that on the topic, and in the tool that manages it"),
     UNDO_NO_COPY(DIFFERS, "the mirror has no topic with this name", Remedy.CHECK_UNDO_NAME),
     UNDO_GIVEN_UP(
             DIFFERS,
@@ -1179,7 +1186,7 @@ public enum StatusCode {
             "the undo has not finished, so keep the topic's applications stopped<: {reason}>",
             Remedy.UNDO_AGAIN),
     UNDO_NOT_BEGUN(DIFFERS, "nothing was changed, because {reason}"),
-    UNDO_STEP(DIFFERS, "step {number} of {steps}: {step}< ({detail})>"),
+    UNDO_STEP(DIFFERS, "step {number} of {steps}: {step}< ({detail})><; the applications of {finished} can start>"),
     UNDO_APPLICATIONS(
             DIFFERS, "stop the topic's producers< and all members of the groups {groups}>; the undo waits for that"),
     UNDO_RESTORES(DIFFERS, "the source's topic {mistake}; records that return at their offsets: <{bound} >{records}"),

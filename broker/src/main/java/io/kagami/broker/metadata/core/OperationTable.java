@@ -126,6 +126,9 @@ public record OperationTable(Map<String, List<StoredOperation>> byMirror) {
             if (selection.permits().contains(Permit.TO_POINT)) {
                 out.int64(operation.request().toTimeMs());
             }
+            if (selection.permits().contains(Permit.SOURCE_CONFIG)) {
+                out.strings(operation.request().credentials());
+            }
         }
     }
 
@@ -160,9 +163,11 @@ public record OperationTable(Map<String, List<StoredOperation>> byMirror) {
         long timeoutMs = in.int64();
         long offsetGap = selection.permits().contains(Permit.OFFSET_GAP) ? in.int64() : 0;
         long toTimeMs = selection.permits().contains(Permit.TO_POINT) ? in.int64() : 0;
+        Map<String, String> credentials = selection.permits().contains(Permit.SOURCE_CONFIG) ? in.strings() : Map.of();
         return new StoredOperation(
                 status,
-                new OperationRequest(status.id(), status.kind(), selection, timeoutMs, offsetGap, toTimeMs),
+                new OperationRequest(
+                        status.id(), status.kind(), selection, timeoutMs, offsetGap, toTimeMs, credentials),
                 index);
     }
 

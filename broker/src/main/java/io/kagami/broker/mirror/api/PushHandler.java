@@ -8,6 +8,8 @@ import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.network.Access;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.config.MirrorKey;
+import io.kagami.mirror.config.admission.ConfigAdmission;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
@@ -24,11 +26,15 @@ import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.acl.AclResource;
+import io.kagami.protocol.security.SecurityKeys;
 import io.kagami.protocol.status.MirrorOperation.Kind;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.acl.AclOperation;
@@ -41,8 +47,10 @@ public final class PushHandler {
 
     private final CurrentImage currentImage;
     private final Coordinators coordinators;
+    private final ConfigAdmission admission;
 
-    public PushHandler(Cluster cluster, Coordinators coordinators) {
+    public PushHandler(Cluster cluster, Coordinators coordinators, ConfigAdmission admission) {
+        this.admission = admission;
         this.currentImage = new CurrentImage(cluster);
         this.coordinators = coordinators;
     }
@@ -77,7 +85,11 @@ public final class PushHandler {
                 Permit.FORCE,
                 Permit.DRY_RUN,
                 Permit.ACCEPT_MARKERS,
-                Permit.CONSUMERS_STOPPED);
+                Permit.CONSUMERS_STOPPED,
+                Permit.SOURCE_CONFIG);
+        MirrorHandler.require(
+                permits.contains(Permit.SOURCE_CONFIG) == (request.sourceConfig() != null),
+                "The option source-config and its values need each other.");
         long toTimeMs = Objects.requireNonNullElse(request.toTimeMs(), 0L);
         MirrorHandler.require(request.toTimeMs() == null || toTimeMs > 0, "The time of an undo must be after 1970.");
         MirrorHandler.require(toTimeMs > 0 || !permits.contains(Permit.FORCE), "The option force needs a time.");
@@ -107,11 +119,39 @@ public final class PushHandler {
                                             .filter(name -> !TopicSelector.isNamed(words, name))
                                             .toList(),
                                     storable(permits, image));
-                            return coordinators.run(
-                                    request.mirror(),
-                                    new OperationRequest(id, Kind.UNDO, selection, timeoutMs, 0, toTimeMs));
+                            return seal(request, image, access)
+                                    .thenCompose(credentials -> coordinators.run(
+                                            request.mirror(),
+                                            new OperationRequest(
+                                                    id, Kind.UNDO, selection, timeoutMs, 0, toTimeMs, credentials)));
                         },
                         InspectionHandler.SELECTION);
+    }
+
+    /**
+     * Checks and encrypts an undo's credentials as those of a mirror. They can name the broker's own keytabs and stores, so they need the right to
+     * configure the mirror. They go to the mirror's address only, and none of its stored secrets is added to them.
+     */
+    private CompletionStage<Map<String, String>> seal(MirrorTopicsRequest request, ClusterImage image, Access access) {
+        if (request.sourceConfig() == null) {
+            return CompletableFuture.completedFuture(Map.of());
+        }
+        requireSupport(request, image, Feature.FORMAT_11, "An undo with its own credentials");
+        if (!access.check(AclOperation.ALTER_CONFIGS, AclResource.CLUSTER_MIRROR, request.mirror())) {
+            throw new Refused(
+                    Errors.CLUSTER_AUTHORIZATION_FAILED.code(),
+                    "An undo with its own credentials also needs ALTER_CONFIGS on the mirror.");
+        }
+        Map<String, String> values = new TreeMap<>(request.sourceConfig().values());
+        if (values.get(SecurityKeys.PROTOCOL) == null) {
+            throw new Refused(
+                    Errors.INVALID_CONFIG.code(),
+                    SecurityKeys.PROTOCOL + " is missing; the file replaces all security settings of the mirror");
+        }
+        String servers = MirrorKey.BOOTSTRAP_SERVERS.key();
+        values.put(servers, image.mirrors().get(request.mirror()).configs().get(servers));
+        return admission.inOrder(() -> CompletableFuture.completedFuture(SecurityKeys.select(
+                admission.admit(request.mirror(), Map.of(), values, false).changes())));
     }
 
     static long timeoutMs(MirrorTopicsRequest handover) {

@@ -42,6 +42,7 @@ import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorMessages.MirroredCut;
 import io.kagami.protocol.MirrorMessages.MirroredPosition;
+import io.kagami.protocol.MirrorMessages.SourceConfig;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.PrivateMessage;
@@ -380,7 +381,7 @@ class MirrorHandlerTest {
         register(Feature.UNDO);
         MirrorHandler mirrors =
                 new MirrorHandler(cluster, engine, engine, Admissions.in(directory), TopicConfigs::defaultValue);
-        PushHandler pushes = new PushHandler(cluster, engine);
+        PushHandler pushes = new PushHandler(cluster, engine, Admissions.in(directory));
         MirrorTopicsRequest undo = new MirrorTopicsRequest("m", List.of("t"), List.of(), List.of());
         Access withoutDelete = granting("t", AclOperation.READ, AclOperation.ALTER);
 
@@ -405,5 +406,41 @@ class MirrorHandlerTest {
                 .toCompletableFuture()
                 .join();
         assertThat(engine.operations).hasSize(1);
+    }
+
+    private short undoError(MirrorTopicsRequest request, AclOperation... rights) {
+        // The topic has the mirror's name, so the rights apply to both.
+        return new PushHandler(cluster, engine, Admissions.in(directory))
+                .undo(request, granting("m", rights))
+                .handle((response, failure) ->
+                        failure == null ? response.errorCode() : Refused.codeOf(failure.getCause()))
+                .toCompletableFuture()
+                .join();
+    }
+
+    @Test
+    void anUndosOwnCredentialsNeedTheUpgradeAndTheRightToConfigureTheMirror() {
+        create("m", Map.of("bootstrap.servers", "127.0.0.1:1"));
+        Uuid id = Uuid.randomUuid();
+        cluster.createTopic("m", id, List.of(0), Map.of(), "m", id, Placement.automatic(1))
+                .toCompletableFuture()
+                .join();
+        MirrorTopicsRequest undo = new MirrorTopicsRequest("m", List.of("m"), List.of(), List.of("source-config"))
+                .withSourceConfig(
+                        new SourceConfig(Map.of("security.protocol", "SSL", "bootstrap.servers", "127.0.0.1:2")));
+        AclOperation[] all = {AclOperation.READ, AclOperation.ALTER, AclOperation.DELETE, AclOperation.ALTER_CONFIGS};
+
+        register(Feature.UNDO);
+        assertThat(undoError(undo, all)).isEqualTo(Errors.UNSUPPORTED_VERSION.code());
+        register(Feature.FORMAT_11);
+        assertThat(undoError(undo, AclOperation.READ, AclOperation.ALTER, AclOperation.DELETE))
+                .isEqualTo(Errors.CLUSTER_AUTHORIZATION_FAILED.code());
+        assertThat(engine.operations).isEmpty();
+
+        assertThat(undoError(undo, all)).isZero();
+        assertThat(engine.operations)
+                .singleElement()
+                .extracting(OperationRequest::credentials)
+                .isEqualTo(Map.of("security.protocol", "SSL"));
     }
 }

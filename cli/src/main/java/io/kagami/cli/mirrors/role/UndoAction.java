@@ -1,6 +1,7 @@
 package io.kagami.cli.mirrors.role;
 
 import io.kagami.cli.connection.Clusters;
+import io.kagami.cli.file.MirrorFile;
 import io.kagami.cli.mirrors.action.Change;
 import io.kagami.cli.mirrors.action.ChangeScreen;
 import io.kagami.cli.mirrors.action.MirrorResult;
@@ -13,6 +14,7 @@ import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.TerminalText;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
+import io.kagami.protocol.MirrorMessages.SourceConfig;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.PrivateApi;
@@ -20,10 +22,12 @@ import io.kagami.protocol.command.Times;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.status.MirrorOperation;
 import io.kagami.protocol.status.StatusCode;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -53,20 +57,30 @@ public final class UndoAction extends OperationAction {
             names = "--timeout",
             paramLabel = "TIME",
             converter = TimeoutConverter.class,
-            description = "How long to wait for the applications, or for progress (default: 10m).")
+            description = "Wait for applications or progress (default: 10m).")
     private Duration timeout = Duration.ofMinutes(10);
 
     @Option(
             names = "--force",
-            description =
-                    "With --to, go back even if that tears transactions, or returns records that an earlier undo has removed.")
+            description = "With --to, also tear transactions, or return records that an earlier undo has removed.")
     private boolean force;
 
-    @Option(names = "--consumers-stopped", description = "Confirm that consumers which use assign() have stopped.")
+    @Option(names = "--consumers-stopped", description = "Confirm that assign() consumers have stopped.")
     private boolean consumersStopped;
 
     @Mixin
     private MarkerOption markers;
+
+    @Option(
+            names = "--source-config",
+            paramLabel = "FILE",
+            description = "Client file with the source's login for this run.")
+    private Path sourceConfig;
+
+    /** Null without {@code --source-config}. It is read once, because it can be a pipe. */
+    private MirrorFile sourceFile;
+
+    private SourceConfig credentials;
 
     /** Whether the prompt has asked about the consumers that the undo cannot see. */
     private boolean asked;
@@ -88,6 +102,10 @@ public final class UndoAction extends OperationAction {
                                 spec.commandLine(),
                                 "--to " + Printable.of(to) + " is not a time. Times look like " + Times.EXAMPLES
                                         + "."));
+        if (sourceConfig != null) {
+            sourceFile = MirrorFile.read(sourceConfig, Map.of(), false, screen);
+            credentials = new SourceConfig(sourceFile.configs());
+        }
         return super.run();
     }
 
@@ -100,7 +118,28 @@ public final class UndoAction extends OperationAction {
         if (consumersStopped || asked) {
             options.add("consumers-stopped");
         }
+        if (credentials != null) {
+            options.add("source-config");
+        }
         return options;
+    }
+
+    @Override
+    protected MirrorResponse send(MirrorTopicsRequest request) {
+        return checked(super.send(request));
+    }
+
+    @Override
+    protected boolean isFutile(MirrorResponse preview) {
+        return super.isFutile(checked(preview));
+    }
+
+    /** Reports an error in the client file with its line. */
+    private MirrorResponse checked(MirrorResponse response) {
+        if (sourceFile != null) {
+            sourceFile.check(response.errorCode(), response.errorMessage());
+        }
+        return response;
     }
 
     @Override
@@ -137,6 +176,9 @@ public final class UndoAction extends OperationAction {
                         .allMatch(topic -> ChangeScreen.has(
                                 topic,
                                 StatusCode.UNDO_NOT_BEGUN,
+                                StatusCode.UNDO_DENIED,
+                                StatusCode.PUSH_TOO_FEW_BROKERS,
+                                StatusCode.TAIL_KEYS_UNPLACED,
                                 StatusCode.UNDO_UNFINISHED,
                                 StatusCode.UNDO_PLACEHOLDERS,
                                 StatusCode.PUSH_NEEDS_CLEANER))
@@ -150,7 +192,14 @@ public final class UndoAction extends OperationAction {
         return suggest(
                 spec.name(),
                 List.of(mirror),
-                given("--topics", "--exclude", "--timeout", "--force", "--consumers-stopped", "--accept-markers")
+                given(
+                                "--topics",
+                                "--exclude",
+                                "--timeout",
+                                "--force",
+                                "--consumers-stopped",
+                                "--accept-markers",
+                                "--source-config")
                         + (toTimeMs == null ? "" : " --to " + Times.format(toTimeMs)));
     }
 
@@ -164,7 +213,8 @@ public final class UndoAction extends OperationAction {
                         MirrorOperation.newId(),
                         timeout.toMillis(),
                         null)
-                .withToTime(toTimeMs);
+                .withToTime(toTimeMs)
+                .withSourceConfig(credentials);
     }
 
     @Override

@@ -49,7 +49,12 @@ final class SourceConnection extends ChannelInboundHandlerAdapter {
             fetches.serve(fetch, request.version(), this::respond);
         } else if (request != null && source.target != null) {
             source.target.serve(new Target.Call(
-                    apis.self(), request.body(), process::alive, this::respond, () -> onLoop(channel::close)));
+                    apis.self(),
+                    request.header().clientId(),
+                    request.body(),
+                    process::alive,
+                    this::respond,
+                    () -> onLoop(channel::close)));
         } else if (request != null) {
             respond(apis.respond(request.body()));
         }

@@ -56,6 +56,9 @@ public final class Target {
     /** What DescribeTransactions returns, by transactional ID. */
     public final Map<String, TransactionState> transactions = new HashMap<>();
 
+    /** The client ID to which no denial applies, or null. It stands for a principal, because the source has no logins. */
+    public String superUser;
+
     public int replicationMsMax = 10;
 
     /** The replication factor of a topic that is created without one. */
@@ -73,8 +76,17 @@ public final class Target {
     private long lastProducerId = 7_000_000;
     private int delayed;
 
+    /** The client ID of the request that is being served. */
+    private String caller = "";
+
     /** @param alive whether the broker process that has received the request still runs */
-    record Call(int node, ApiMessage request, BooleanSupplier alive, Consumer<ApiMessage> respond, Runnable close) {}
+    record Call(
+            int node,
+            String clientId,
+            ApiMessage request,
+            BooleanSupplier alive,
+            Consumer<ApiMessage> respond,
+            Runnable close) {}
 
     /** Only connections that are opened later see the added APIs. */
     public Target(Source source) {
@@ -112,7 +124,7 @@ public final class Target {
     }
 
     boolean allows(ResourceType type, AclOperation operation) {
-        return !denied.contains(List.of(type, operation));
+        return caller.equals(superUser) || !denied.contains(List.of(type, operation));
     }
 
     /** The bit field of the authorized operations. */
@@ -194,6 +206,7 @@ public final class Target {
             }
             call.respond().accept(response);
         };
+        caller = String.valueOf(call.clientId());
         if (!appends(call.request())) {
             respond.accept(new TargetApis(source, this, call.node()).respond(call.request()));
             return;
@@ -211,6 +224,7 @@ public final class Target {
         source.env.after(delayMs, () -> {
             delayed--;
             if (call.alive().getAsBoolean()) {
+                caller = String.valueOf(call.clientId());
                 new TargetWrites(source, call.node(), fault, respond).serve(call.request());
             }
         });

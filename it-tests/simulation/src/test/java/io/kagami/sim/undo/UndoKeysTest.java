@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.push.core.KeyHash;
+import io.kagami.mirror.push.leader.KeyHashing;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.undo.UndoWorld.Snapshot;
 import java.util.ArrayList;
@@ -36,7 +37,7 @@ class UndoKeysTest {
     private static final Partitioner CUSTOM = (key, partitions) -> key % partitions;
 
     private static Partitioner hashing(KeyHash hash) {
-        return (key, partitions) -> hash.partitionOf(Utils.utf8("k" + key), partitions);
+        return (key, partitions) -> KeyHashing.partitionOf(hash, Utils.utf8("k" + key), partitions);
     }
 
     /** An application, and the values that it has written for each key. */

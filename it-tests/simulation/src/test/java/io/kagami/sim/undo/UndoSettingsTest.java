@@ -9,12 +9,15 @@ import static io.kagami.sim.undo.UndoWorld.value;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Permit;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.status.StatusCode;
 import java.util.Map;
 import java.util.TreeMap;
+import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The replicas and configs with which a lost topic returns to its source. */
@@ -109,6 +112,40 @@ class UndoSettingsTest {
 
             assertThat(world.source.topics.get(TOPIC).replicas).isEqualTo(2);
             assertThat(world.source.configs.get(TOPIC)).containsAllEntriesOf(EXCLUDED);
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"retention.ms, 1000, true", "retention.ms, 2000, false", "cleanup.policy, compact, false"})
+    void aToolThatAppliesTheMistakeAgainIsNamed(String key, String wrong, boolean deletes) {
+        UndoWorld.simulate(1, world -> {
+            world.mirrorTopic(Map.of());
+            UndoWorld.Snapshot before = world.snapshot();
+            world.source.configs.get(TOPIC).put("retention.ms", "1000");
+            world.mirror.run(SYNCS_MS);
+            Uuid mistaken = world.source.topics.get(TOPIC).id;
+            world.log(0).trim(2);
+            world.mirror.run(SYNCS_MS);
+
+            MirrorResponse response = world.undoDespite(
+                    null,
+                    () -> world.source.topics.containsKey(TOPIC)
+                            && !world.source.topics.get(TOPIC).id.equals(mistaken)
+                            && world.log(0).end > 0,
+                    () -> {
+                        world.source.configs.get(TOPIC).put(key, wrong);
+                        if (deletes) {
+                            world.log(0).trim(world.log(0).end);
+                        }
+                    });
+
+            assertThat(value(response, StatusCode.UNDO_UNFINISHED, "cause"))
+                    .isEqualTo(StatusCode.UNDO_CONFIG_REAPPLIED.name());
+
+            world.source.configs.get(TOPIC).put(key, world.source.defaults.get(key));
+            ok(world.undo());
+            assertThat(world.snapshot()).isEqualTo(before);
+            assertThat(world.target.configs(TOPIC)).containsEntry(key, world.source.defaults.get(key));
         });
     }
 }

@@ -117,6 +117,11 @@ final class UndoSwarm {
             note("the topics are offloaded");
             mirror.configs.put("topics.offload", "t[0-9]+");
         }
+        if (random.nextInt(3) == 0) {
+            note("only the undos' own credentials may write");
+            world.denyWrites();
+            world.useSourceConfig(Map.of("security.protocol", "PLAINTEXT"));
+        }
         mirror.startMirror();
         tick();
 

@@ -10,6 +10,7 @@ import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import io.kagami.protocol.MirrorMessages;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
+import io.kagami.protocol.MirrorMessages.SourceConfig;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.status.MirrorOperation;
 import io.kagami.protocol.status.StatusCode;
@@ -35,8 +36,10 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.resource.ResourceType;
 
 /** One mirrored topic with one group, and what a consumer of each cluster gets of it. */
 final class UndoWorld extends TargetWorld {
@@ -49,6 +52,9 @@ final class UndoWorld extends TargetWorld {
     final SimBucket bucket;
 
     long timeoutMs = 120_000;
+
+    /** Null unless each undo brings credentials. */
+    private SourceConfig sourceConfig;
 
     private int written;
     private int commands;
@@ -181,15 +187,36 @@ final class UndoWorld extends TargetWorld {
                         .toList());
     }
 
+    /** Takes the rights of a failback from the mirror's principal. */
+    void denyWrites() {
+        Stream.of(
+                        AclOperation.WRITE,
+                        AclOperation.CREATE,
+                        AclOperation.DELETE,
+                        AclOperation.ALTER,
+                        AclOperation.ALTER_CONFIGS)
+                .forEach(operation -> target.deny(ResourceType.TOPIC, operation));
+        target.deny(ResourceType.GROUP, AclOperation.READ);
+        target.deny(ResourceType.CLUSTER, AclOperation.ALTER);
+        target.deny(ResourceType.CLUSTER, AclOperation.DESCRIBE_CONFIGS);
+    }
+
+    /** Each further undo brings a client file whose principal has all rights. */
+    void useSourceConfig(Map<String, String> values) {
+        target.superUser = "kagami-undo-" + MirrorWorld.MIRROR;
+        sourceConfig = new SourceConfig(values);
+        vouched.add(Permit.SOURCE_CONFIG);
+    }
+
     void deleteOnSource() {
         source.topics.remove(TOPIC);
         source.groups.committed.clear();
     }
 
-    /** @param toTimeMs null for none */
     /** What the operator confirms with each undo. */
     final Set<Permit> vouched = EnumSet.of(Permit.CONSUMERS_STOPPED, Permit.ACCEPT_MARKERS);
 
+    /** @param toTimeMs null for none */
     MirrorTopicsRequest request(String topics, Long toTimeMs, Permit... permits) {
         return new MirrorTopicsRequest(
                         MirrorWorld.MIRROR,
@@ -201,7 +228,8 @@ final class UndoWorld extends TargetWorld {
                         "undo-" + ++commands,
                         timeoutMs,
                         null)
-                .withToTime(toTimeMs);
+                .withToTime(toTimeMs)
+                .withSourceConfig(sourceConfig);
     }
 
     MirrorResponse undo(Long toTimeMs, Permit... permits) {
@@ -214,7 +242,10 @@ final class UndoWorld extends TargetWorld {
 
     /** Sends the command, and lets the fault strike once the condition holds. Completes with the result that the cluster has stored. */
     MirrorResponse undoDespite(Long toTimeMs, BooleanSupplier when, Runnable fault) {
-        MirrorTopicsRequest request = request(TOPIC, toTimeMs);
+        return runDespite(request(TOPIC, toTimeMs), when, fault);
+    }
+
+    MirrorResponse runDespite(MirrorTopicsRequest request, BooleanSupplier when, Runnable fault) {
         var unused = mirror.operator.async(() -> mirror.operator.command(PrivateApi.UNDO_MIRROR_TOPICS, request));
         mirror.await("the moment of the fault", when);
         fault.run();

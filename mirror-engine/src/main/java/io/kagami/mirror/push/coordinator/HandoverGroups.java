@@ -122,12 +122,16 @@ final class HandoverGroups {
     }
 
     CompletableFuture<Optional<Notice>> missingAcls() {
+        return denied().thenApply(names -> Optional.of(names)
+                .filter(denied -> !denied.isEmpty())
+                .map(denied -> StatusCode.PUSH_DENIED.of(
+                        AclOperation.READ, "the groups " + Texts.named(denied, Printable::of))));
+    }
+
+    /** The groups whose offsets the principal may not commit. */
+    CompletableFuture<List<String>> denied() {
         return peers.flow()
-                .retry(PushPeers.RETRY_MS, () -> read().thenCompose(groups -> peers.deniedGroups(groups.keySet())))
-                .thenApply(names -> Optional.of(names)
-                        .filter(denied -> !denied.isEmpty())
-                        .map(denied -> StatusCode.PUSH_DENIED.of(
-                                AclOperation.READ, "the groups " + Texts.named(denied, Printable::of))));
+                .retry(PushPeers.RETRY_MS, () -> read().thenCompose(groups -> peers.deniedGroups(groups.keySet())));
     }
 
     /** Names the groups whose offsets the target would refuse because of their type. */

@@ -80,6 +80,28 @@ record PushPeers(
         return client.flow();
     }
 
+    /** For the steps of an undo that has credentials of its own. */
+    PushPeers with(TargetClient other) {
+        return other.equals(client)
+                ? this
+                : new PushPeers(
+                        mirror,
+                        term,
+                        nodes,
+                        other,
+                        new TargetLogs(other),
+                        new TargetGroups(other),
+                        readers,
+                        syncs,
+                        tails,
+                        rejoin);
+    }
+
+    /** See {@link TargetClient#forTopic}. */
+    PushPeers forTopic(String topic) {
+        return with(client.forTopic(topic));
+    }
+
     long pollMs() {
         return mirror.options().pauseMs(POLL_MS);
     }

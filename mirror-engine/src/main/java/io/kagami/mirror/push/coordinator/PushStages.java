@@ -156,7 +156,7 @@ final class PushStages {
                                 .writeReceipt()
                                 .thenRun(() ->
                                         kept.put(topic.name(), topic.push().id()))
-                        : new HandoverEnd(peers, topic).run();
+                        : new HandoverEnd(peers.forTopic(topic.name()), topic).run();
             case ENDING ->
                 peers.awaitRelease(topic.name())
                         .thenCompose(released -> restoreConfigs(topic))
@@ -169,9 +169,11 @@ final class PushStages {
 
     /** It also runs after a recover and a reverted handover, when somebody else may have set an override. */
     private CompletableFuture<Void> setConfigs(PushedTopic topic) {
-        return unlessDeleted(topic, existing -> grow(topic, existing).thenCompose(found -> peers.topics()
+        return unlessDeleted(topic, existing -> grow(topic, existing).thenCompose(found -> peers.forTopic(topic.name())
+                .topics()
                 .configs(topic.name(), found.controller())
-                .thenCompose(configs -> peers.trial(found, configs).messageBytes(peers.configs(topic)))
+                .thenCompose(configs ->
+                        peers.forTopic(topic.name()).trial(found, configs).messageBytes(peers.configs(topic)))
                 .thenCompose(messageBytes -> apply(topic, found, configs -> forPush(topic, configs, messageBytes)))));
     }
 
@@ -192,7 +194,7 @@ final class PushStages {
         int partitions = topic.push().partitions().size();
         return found.partitions() >= partitions
                 ? completedFuture(found)
-                : peers.topics().grow(found, partitions).thenApply(grown -> found);
+                : peers.forTopic(topic.name()).topics().grow(found, partitions).thenApply(grown -> found);
     }
 
     private CompletableFuture<Void> restoreConfigs(PushedTopic topic) {
@@ -252,7 +254,7 @@ final class PushStages {
     /** Completes when every broker has the configs. */
     private CompletableFuture<Void> apply(
             PushedTopic topic, TargetTopics.Topic found, Function<TargetConfigs, Map<String, String>> changes) {
-        TargetTopics target = peers.topics();
+        TargetTopics target = peers.forTopic(topic.name()).topics();
         return target.configs(topic.name(), found.controller())
                 .thenApply(changes)
                 .thenCompose(wanted -> remember(topic, wanted)

@@ -4,6 +4,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.role.Command;
 import io.kagami.mirror.core.role.Verdict;
 import io.kagami.mirror.failover.tail.Tails;
@@ -79,7 +81,7 @@ public final class Pushes {
     }
 
     public Runnable push(Operation operation) {
-        return new PushCommand(peers, stages, operation, undos);
+        return new PushCommand(peersOf(operation), stages, operation, undos);
     }
 
     /** @param saved tells the push of an undo what it need not salvage of a topic */
@@ -89,7 +91,15 @@ public final class Pushes {
     }
 
     public Runnable handOver(Operation operation) {
-        return new HandoverCommand(peers, stages, operation);
+        return new HandoverCommand(peersOf(operation), stages, operation);
+    }
+
+    /** All topics of an undo's step belong to that undo. */
+    private PushPeers peersOf(Operation operation) {
+        TopicRequest selection = operation.request().selection();
+        return selection.permits().contains(Permit.UNDO)
+                ? peers.forTopic(selection.topics().get(0))
+                : peers;
     }
 
     /** The first call must follow the resumed operations, whose topics it would otherwise reopen. */

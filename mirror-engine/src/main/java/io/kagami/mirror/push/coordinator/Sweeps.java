@@ -91,11 +91,14 @@ final class Sweeps {
                 .thenCompose(statuses -> !statuses.stream().allMatch(PushStatus::readyToSweep)
                         ? pause()
                         : peers.targetOf(topic)
-                                .thenCompose(found -> new TargetCleaner(peers)
+                                .thenCompose(found -> new TargetCleaner(peers.forTopic(topic.name()))
                                         .obstacle(
-                                                peers.trial(
-                                                        found,
-                                                        topic.push().target().configs()),
+                                                peers.forTopic(topic.name())
+                                                        .trial(
+                                                                found,
+                                                                topic.push()
+                                                                        .target()
+                                                                        .configs()),
                                                 peers.configs(topic),
                                                 topic.push().isAllPushed()))
                                 .thenAccept(obstacle -> obstacle.ifPresent(cause -> {

@@ -210,6 +210,19 @@ public record TargetTopics(TargetClient client) {
                         result -> new Template(result.replicas(), new TargetConfigs(result.configs(), Set.of()))));
     }
 
+    /** The target checks the ACLs before anything else. */
+    CompletableFuture<Boolean> mayCreate(Topic topic, int partitions) {
+        return client.send(
+                        topic.controller(),
+                        TopicCalls.create(new NewTopic(topic.name(), partitions, -1, Map.of()), true, TIMEOUT_MS))
+                .thenApply(result -> result.error() != Errors.TOPIC_AUTHORIZATION_FAILED);
+    }
+
+    CompletableFuture<Boolean> mayDescribeBroker(int broker) {
+        return describeConfigs(broker, ConfigCalls.BROKER, Integer.toString(broker), List.of(PRODUCER_EXPIRY))
+                .thenApply(result -> result.error() != Errors.CLUSTER_AUTHORIZATION_FAILED);
+    }
+
     /** Does nothing if the topic exists. */
     public CompletableFuture<?> create(Topic topic, int partitions, Template template) {
         return create(topic, partitions, template.replicas(), template.configs().overrides(), false);

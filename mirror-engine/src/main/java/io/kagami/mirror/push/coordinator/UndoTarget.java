@@ -8,13 +8,13 @@ import io.kagami.mirror.peer.PushCalls;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups;
+import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.push.coordinator.TargetTopics.Template;
 import io.kagami.mirror.push.coordinator.TargetTopics.Topic;
 import io.kagami.mirror.push.core.ConfigChanges;
 import io.kagami.mirror.push.core.FinalConfigs;
 import io.kagami.mirror.push.core.PushConfigs;
 import io.kagami.mirror.push.core.TargetConfigs;
-import io.kagami.mirror.source.TargetClient;
 import io.kagami.mirror.status.TargetLog;
 import io.kagami.mirror.sync.configs.core.DestinationConfigs;
 import io.kagami.mirror.sync.configs.core.RetentionRules;
@@ -31,19 +31,11 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.Errors;
 
 /** What an undo needs to know of the source before it stops a topic, including all that its push and handover would refuse. Used on the mirror's loop only. */
 public final class UndoTarget {
     private static final Set<String> RETENTION = Set.of("retention.ms", "retention.bytes");
-    private static final List<AclOperation> NEEDED = List.of(
-            AclOperation.READ,
-            AclOperation.WRITE,
-            AclOperation.DELETE,
-            AclOperation.DESCRIBE_CONFIGS,
-            AclOperation.ALTER_CONFIGS);
-
     /** @param configs the target's defaults if the topic does not exist */
     public record State(Topic topic, List<TargetLog> logs, TargetConfigs configs) {}
 
@@ -53,30 +45,48 @@ public final class UndoTarget {
         this.peers = peers;
     }
 
+    /** @param credentials the undo's own, or none */
+    public UndoTarget with(Map<String, String> credentials) {
+        return new UndoTarget(peers.with(peers.client().with(credentials)));
+    }
+
+    /** The configs of a pushed topic by which the source removes records that the undo returns. Only somebody else can have set them. */
+    public CompletableFuture<Map<String, String>> harmfulConfigs(PushedTopic topic) {
+        return peers.topics()
+                .describe(topic.name())
+                .thenCompose(found -> found.id().equals(topic.push().target().topicId())
+                        ? peers.topics()
+                                .configs(topic.name(), found.controller())
+                                .thenApply(peers.configs(topic).last()::removingMore)
+                        : completedFuture(Map.<String, String>of()));
+    }
+
     /** Fails with a {@link Halt} if a right is missing. */
     public CompletableFuture<State> read(LocalTopic local) {
-        return peers.topics().describe(local.name()).thenCompose(topic -> {
-            List<AclOperation> missing = NEEDED.stream()
-                    .filter(operation -> !topic.allows(operation))
-                    .toList();
-            if (!missing.isEmpty()) {
-                throw new Halt(TargetClient.denied(missing, local.name()));
-            }
-            return topic.exists()
-                    ? peers.logsOf(topic)
-                            .thenCombine(
-                                    peers.topics().configs(local.name(), topic.controller()),
-                                    (logs, configs) -> new State(topic, logs, configs))
-                    : peers.topics()
-                            .template(topic, local.partitions())
-                            .thenApply(template -> new State(
-                                    topic,
-                                    List.of(),
-                                    template.orElseThrow(() -> new Refused(
-                                                    Errors.TOPIC_ALREADY_EXISTS.code(),
-                                                    "the topic is being created or deleted on the source"))
-                                            .configs()));
-        });
+        return peers.topics()
+                .describe(local.name())
+                .thenCompose(topic -> {
+                    UndoRights rights = new UndoRights(peers, local, topic);
+                    return rights.seemComplete()
+                            ? completedFuture(topic)
+                            : rights.require().thenApply(allowed -> topic);
+                })
+                .thenCompose(topic -> {
+                    return topic.exists()
+                            ? peers.logsOf(topic)
+                                    .thenCombine(
+                                            peers.topics().configs(local.name(), topic.controller()),
+                                            (logs, configs) -> new State(topic, logs, configs))
+                            : peers.topics()
+                                    .template(topic, local.partitions())
+                                    .thenApply(template -> new State(
+                                            topic,
+                                            List.of(),
+                                            template.orElseThrow(() -> new Refused(
+                                                            Errors.TOPIC_ALREADY_EXISTS.code(),
+                                                            "the topic is being created or deleted on the source"))
+                                                    .configs()));
+                });
     }
 
     /** Completes with the cost of the push, or fails with a {@link Halt}. */
@@ -97,14 +107,9 @@ public final class UndoTarget {
             throw new Halt(StatusCode.UNDO_NOT_BEGUN.of("the topic has "
                     + state.topic().replicas() + " replicas, and fewer brokers of the source are running"));
         }
-        HandoverGroups groups = new HandoverGroups(peers, List.of(local.name()));
-        return peers.topics()
-                .mayWriteMarkers(local.name())
-                .thenAccept(may -> refuse(may ? Optional.empty() : Optional.of(TargetClient.markersDenied())))
-                .thenCompose(allowed -> peers.topics().template(state.topic(), local.partitions()))
-                .thenCompose(mayCreate -> groups.missingAcls())
-                .thenAccept(UndoTarget::refuse)
-                .thenCompose(allowed -> groups.otherTypes())
+        return new UndoRights(peers, local, state.topic())
+                .require()
+                .thenCompose(allowed -> new HandoverGroups(peers, List.of(local.name())).otherTypes())
                 .thenAccept(UndoTarget::refuse)
                 .thenCompose(accepted -> checkPush(local, state, acceptsMarkers));
     }

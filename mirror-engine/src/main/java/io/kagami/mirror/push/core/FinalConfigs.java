@@ -181,6 +181,18 @@ public record FinalConfigs(TargetConfigs original, DestinationConfigs local, boo
         return destructive;
     }
 
+    /** Those of the target's present configs that remove records which these keep. A push and its sweeps set none of them. */
+    public Map<String, String> removingMore(TargetConfigs now) {
+        Map<String, String> found = new TreeMap<>(now.values());
+        found.entrySet().removeIf(each -> switch (each.getKey()) {
+            case RETENTION_MS, RETENTION_BYTES ->
+                ConfigRules.loss(each.getKey(), value(each.getKey()), each.getValue()) == null;
+            case POLICY -> isCompacted() || !now.isCompacted();
+            default -> true;
+        });
+        return found;
+    }
+
     /** The target's own configs that return at a handover, and would delete records that this cluster keeps. */
     public List<String> shorterRetention() {
         return original.values().keySet().stream()

@@ -2,10 +2,11 @@ package io.kagami.mirror.push.core;
 
 import java.util.Collections;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.OptionalInt;
-import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
 
 /**
@@ -36,19 +37,23 @@ public record KeyPlacement(Map<Long, Integer> listed, KeyHash hash, boolean stay
         return hash != null || !listed.isEmpty();
     }
 
-    /** Empty for a key that it does not know. */
-    public OptionalInt partitionOf(byte[] key, long digest, int home, int partitions) {
+    /**
+     * Empty for a key that it does not know.
+     *
+     * @param hashed gives the key's partition by a hash
+     */
+    public OptionalInt partitionOf(long digest, int home, ToIntFunction<KeyHash> hashed) {
         if (listed.containsKey(digest)) {
             return OptionalInt.of(listed.get(digest));
         } else if (hash != null) {
-            return OptionalInt.of(hash.partitionOf(key, partitions));
+            return OptionalInt.of(hashed.applyAsInt(hash));
         }
         return stays ? OptionalInt.of(home) : OptionalInt.empty();
     }
 
     /** The other partitions that can get records of this home. */
-    public SortedSet<Integer> awayFrom(int home, int partitions) {
-        SortedSet<Integer> others = new TreeSet<>(listed.values());
+    public NavigableSet<Integer> awayFrom(int home, int partitions) {
+        NavigableSet<Integer> others = new TreeSet<>(listed.values());
         IntStream.range(0, hash == null ? 0 : partitions).forEach(others::add);
         others.remove(home);
         return others;

@@ -70,7 +70,7 @@ public final class KeySurvey {
         /** The time of its last record in each partition of the old topic. */
         final Map<Integer, Long> oldPartitions = new TreeMap<>();
 
-        long lastMs = Long.MIN_VALUE;
+        private long lastMs = Long.MIN_VALUE;
 
         Key(Map<KeyHash, Integer> hashed) {
             this.hashed = hashed;

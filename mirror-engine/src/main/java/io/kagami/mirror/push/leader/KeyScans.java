@@ -44,7 +44,8 @@ final class KeyScans {
                 keys.put(digest, new NewKey(digest, first.firstMs(), timeMs, first.hashed()));
             } else if (keys.size() <= KeySurvey.KEYS_MAX) {
                 Map<KeyHash, Integer> hashed = new EnumMap<>(KeyHash.class);
-                EnumSet.allOf(KeyHash.class).forEach(hash -> hashed.put(hash, hash.partitionOf(key, partitions)));
+                EnumSet.allOf(KeyHash.class)
+                        .forEach(hash -> hashed.put(hash, KeyHashing.partitionOf(hash, key, partitions)));
                 keys.put(digest, new NewKey(digest, timeMs, timeMs, hashed));
             }
         });
@@ -89,7 +90,7 @@ final class KeyScans {
 
     private static Set<KeyHash> hashesOf(byte[] key, int partition, int partitions) {
         Set<KeyHash> hashes = EnumSet.allOf(KeyHash.class);
-        hashes.removeIf(hash -> hash.partitionOf(key, partitions) != partition);
+        hashes.removeIf(hash -> KeyHashing.partitionOf(hash, key, partitions) != partition);
         return hashes;
     }
 

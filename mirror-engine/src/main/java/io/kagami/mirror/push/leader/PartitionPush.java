@@ -283,7 +283,9 @@ final class PartitionPush {
     private CompletableFuture<PushProgress> deleteFilled(PushProgress claim) {
         long offset = Math.min(confirmed, claim.origin().fillOffset());
         return seen.startOffset() < offset && claim.fillers().proof() == null
-                ? context.logs().deleteRecords(seen.leader(), at(), offset).thenApply(deleted -> claim)
+                ? context.logsForWriting(id.topic())
+                        .deleteRecords(seen.leader(), at(), offset)
+                        .thenApply(deleted -> claim)
                 : completedFuture(claim);
     }
 

@@ -98,9 +98,9 @@ final class PushConnection {
     private long pausedUntilMs = Long.MIN_VALUE;
     private boolean flushing;
 
-    PushConnection(PushContext context, int broker) {
+    PushConnection(PushContext context, TargetClient client, int broker) {
         this.context = context;
-        this.opened = context.client().connect(broker);
+        this.opened = client.connect(broker);
         opened.whenComplete((connection, failure) -> flushSoon());
     }
 

@@ -30,7 +30,7 @@ final class PushContext {
 
     private static final int SHARED_CONNECTIONS = 2;
 
-    private record Slot(int broker, int number) {}
+    private record Slot(Map<String, String> credentials, int broker, int number) {}
 
     private final LeaderContext mirror;
     private final TargetClient client;
@@ -69,6 +69,11 @@ final class PushContext {
 
     TargetLogs logs() {
         return logs;
+    }
+
+    /** See {@link TargetClient#forTopic}. */
+    TargetLogs logsForWriting(String topic) {
+        return new TargetLogs(client.forTopic(topic));
     }
 
     PushWindow window() {
@@ -168,12 +173,13 @@ final class PushContext {
      *
      * @param shared limits the choice to a few, on which the writes of several partitions share a request
      */
-    PushConnection connection(int broker, boolean shared) {
+    PushConnection connection(String topic, int broker, boolean shared) {
+        TargetClient writer = client.forTopic(topic);
         int turn = lastSlots.merge(broker, 1, (last, one) -> (last + one) % CONNECTIONS_PER_BROKER);
         int number = shared ? turn % SHARED_CONNECTIONS : turn;
         return connections.compute(
-                new Slot(broker, number),
-                (slot, open) -> open == null || open.isClosed() ? new PushConnection(this, broker) : open);
+                new Slot(writer.credentials(), broker, number),
+                (slot, open) -> open == null || open.isClosed() ? new PushConnection(this, writer, broker) : open);
     }
 
     /** Frees connections and buffers. No write may be in flight. */

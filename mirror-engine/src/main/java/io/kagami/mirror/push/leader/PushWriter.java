@@ -154,7 +154,7 @@ final class PushWriter {
         if (canSend()) {
             boolean shares = queued.peek().isSmall() && context.window().isShortLink();
             if (connection == null || (inFlight == 0 && (connection.isClosed() || shares != sharesConnection))) {
-                connection = context.connection(broker, shares);
+                connection = context.connection(at().topic(), broker, shares);
                 sharesConnection = shares;
             }
             connection.offer(this);

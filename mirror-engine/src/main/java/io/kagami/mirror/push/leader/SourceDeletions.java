@@ -56,7 +56,7 @@ final class SourceDeletions {
         } else if (permitted || target.startOffset() >= local.deletedOffset()) {
             return completedFuture(raised);
         }
-        return context.logs()
+        return context.logsForWriting(id.topic())
                 .deleteRecords(target.leader(), id.at(), target.startOffset())
                 .handle((done, failure) -> {
                     if (failure == null) {

@@ -183,7 +183,10 @@ record TailAppend(PushContext context, MirrorPartition id, Append request) {
             return home;
         }
         return request.placement()
-                .partitionOf(Utils.toArray(key), KeyDigest.hash(key), home, partitions)
+                .partitionOf(
+                        KeyDigest.hash(key.duplicate()),
+                        home,
+                        hash -> KeyHashing.partitionOf(hash, Utils.toArray(key), partitions))
                 .orElseThrow(() -> new Refused(
                         Errors.INVALID_REQUEST.code(),
                         "the source's records have changed since their keys were placed; repeat the command"));

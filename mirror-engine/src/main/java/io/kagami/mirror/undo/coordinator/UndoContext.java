@@ -21,6 +21,7 @@ import io.kagami.protocol.status.MirrorOperation;
 import io.kagami.protocol.status.StatusCode;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -40,11 +41,18 @@ record UndoContext(
         UndoTarget target,
         TailAppender appender,
         StoredRows<UndoPlan> plans,
+        StoredUnits units,
         Function<OperationRequest, CompletionStage<MirrorOperation>> submit) {
     /** How long a step is repeated. It covers an election on either cluster. */
     private static final long RETRY_MS = 20_000;
 
     static final int TOPICS_AT_ONCE = 16;
+
+    /** For an undo that has these credentials of its own, or none. */
+    UndoContext with(Map<String, String> credentials) {
+        return new UndoContext(
+                mirror, source, leaders, syncs, pushes, target.with(credentials), appender, plans, units, submit);
+    }
 
     Flow flow() {
         return mirror.flow();

@@ -11,6 +11,7 @@ import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.operation.Operation;
 import io.kagami.mirror.ports.LocalCluster;
+import io.kagami.mirror.undo.coordinator.StoredUnits.Wait;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.status.CommandText;
@@ -32,6 +33,9 @@ final class UndoProgress {
     private static final long HEARTBEAT_MS = 5_000;
     private static final long POLL_MS = 500;
 
+    /** The watch for writes takes its time even if there are none, and again on each new coordinator. */
+    private static final long WAIT_MS_MIN = ApplicationWatch.QUIET_MS + HEARTBEAT_MS;
+
     /** In order. */
     enum Step {
         WAIT("waiting for the applications to stop"),
@@ -49,12 +53,19 @@ final class UndoProgress {
 
     private final UndoContext context;
     private final Operation operation;
+    private final String unit;
     private Step step = Step.WAIT;
 
     /** Null if there is none. */
     private String detail;
 
-    UndoProgress(UndoContext context, Operation operation) {
+    /** The wait of an earlier coordinator, until this one has begun one. */
+    private Wait inherited;
+
+    /** @param unit its first topic, or empty for the review */
+    UndoProgress(UndoContext context, Operation operation, String unit) {
+        this.unit = unit;
+        this.inherited = context.units().waitOf(operation.request().id(), unit);
         this.context = context;
         this.operation = operation;
     }
@@ -68,6 +79,10 @@ final class UndoProgress {
                     operation.request().selection().topics().size());
             mirror.executor().after(HEARTBEAT_MS, () -> keepAlive(mirror, operation));
         }
+    }
+
+    Step step() {
+        return step;
     }
 
     Notice notice() {
@@ -96,19 +111,37 @@ final class UndoProgress {
     }
 
     /**
-     * Repeats a check until it finds nothing to wait for. It fails with the last reason after the operation's timeout.
+     * Repeats a check until it finds nothing to wait for. It fails with the last reason after the operation's timeout, which includes the wait of an earlier coordinator.
      *
      * @param showsProgress whether another reason is progress, which begins the timeout anew
      */
     CompletableFuture<Void> await(boolean showsProgress, Supplier<CompletableFuture<Optional<String>>> check) {
-        MirrorExecutor clock = context.mirror().executor();
-        // The watch for writes takes its time even if there are none.
-        long timeoutMs = Math.max(operation.request().timeoutMs(), ApplicationWatch.QUIET_MS + HEARTBEAT_MS);
-        AtomicLong sinceMs = new AtomicLong(clock.elapsedMs());
         return check.get()
-                .thenCompose(first -> context.flow().iterate(first, Optional::isEmpty, reason -> {
+                .thenCompose(
+                        first -> first.isEmpty() ? completedFuture(null) : await(showsProgress, first.get(), check))
+                .thenAccept(none -> show(null));
+    }
+
+    private CompletableFuture<?> await(
+            boolean showsProgress, String first, Supplier<CompletableFuture<Optional<String>>> check) {
+        MirrorExecutor clock = context.mirror().executor();
+        long timeoutMs = Math.max(operation.request().timeoutMs(), WAIT_MS_MIN);
+        long waitedMs = inherited.step().equals(step.name())
+                ? Math.max(0, Math.min(timeoutMs - WAIT_MS_MIN, clock.nowMs() - inherited.sinceMs()))
+                : 0;
+        inherited = Wait.NONE;
+        AtomicLong sinceMs = new AtomicLong(clock.elapsedMs() - waitedMs);
+        AtomicLong storedAtMs = new AtomicLong(clock.elapsedMs());
+        store(new Wait(step.name(), clock.nowMs() - waitedMs));
+        show(first);
+        return context.flow()
+                .iterate(Optional.of(first), Optional::isEmpty, reason -> {
                     if (showsProgress && !reason.orElseThrow().equals(detail)) {
                         sinceMs.set(clock.elapsedMs());
+                        if (clock.elapsedMs() - storedAtMs.get() >= HEARTBEAT_MS) {
+                            storedAtMs.set(clock.elapsedMs());
+                            store(new Wait(step.name(), clock.nowMs()));
+                        }
                     }
                     if (operation.hasEnded() || clock.elapsedMs() - sinceMs.get() > timeoutMs) {
                         throw new LocalCluster.Refused(
@@ -116,8 +149,12 @@ final class UndoProgress {
                     }
                     show(reason.orElseThrow());
                     return context.flow().delay(POLL_MS).thenCompose(later -> check.get());
-                }))
-                .thenAccept(none -> show(null));
+                })
+                .thenRun(() -> store(Wait.NONE));
+    }
+
+    private void store(Wait waiting) {
+        context.units().put(operation.request().id(), unit, waiting);
     }
 
     /** Completes with the results of its topics. */

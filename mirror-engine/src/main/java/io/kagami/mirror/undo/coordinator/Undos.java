@@ -95,7 +95,17 @@ public final class Undos {
         this.plans = new StoredRows<>(mirror, Table.UNDOS, UndoRows::bytes, UndoRows::plan);
         UndoTarget target = pushes.forUndos(topic -> plans.load()
                 .thenApply(loaded -> plans.get(topic).map(UndoPlan::saved).orElse(SavedTarget.NONE)));
-        this.context = new UndoContext(mirror, source, leaders, syncs, pushes, target, tails.appender(), plans, submit);
+        this.context = new UndoContext(
+                mirror,
+                source,
+                leaders,
+                syncs,
+                pushes,
+                target,
+                tails.appender(),
+                plans,
+                new StoredUnits(mirror),
+                submit);
     }
 
     public void begin() {
@@ -136,7 +146,7 @@ public final class Undos {
     }
 
     private CompletableFuture<List<TopicResult>> start(Operation operation) {
-        UndoRun run = new UndoRun(context, operation);
+        UndoRun run = new UndoRun(context.with(operation.request().credentials()), operation, this::onFinished);
         if (operation.request().isDryRun()) {
             return run.run();
         }
@@ -152,6 +162,12 @@ public final class Undos {
                 }),
                 started.results());
         return started.results();
+    }
+
+    /** The other topics of their undo may still be running. */
+    private void onFinished(List<String> topics) {
+        topics.forEach(running::remove);
+        sweep();
     }
 
     /** A command that is repeated while it runs gets the same result. */
@@ -284,7 +300,10 @@ public final class Undos {
         sweep = done;
         sweepAgain = false;
         mirror.whenDone(
-                plans.load().thenCompose(loaded -> mirror.flow().each(ended(), 1, this::remove)),
+                plans.load()
+                        .thenCompose(loaded -> mirror.flow().each(ended(), 1, this::remove))
+                        .thenCompose(removed -> context.units()
+                                .removeIf(name -> !running.containsKey(name) && !context.isUnderWay(name))),
                 removed -> {
                     sweep = null;
                     watchUnfinished();

@@ -6,6 +6,7 @@ import io.kagami.mirror.push.core.KeySurvey.NewKey;
 import io.kagami.mirror.push.core.KeySurvey.Obstacle;
 import io.kagami.mirror.push.core.KeySurvey.OldKey;
 import io.kagami.mirror.push.core.KeySurvey.OldKeys;
+import io.kagami.mirror.push.leader.KeyHashing;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -36,7 +37,7 @@ class KeySurveyTest {
     @ParameterizedTest
     @CsvSource({"CRC32, 123456789, 262", "FNV1A, foobar, 576", "FNV1A_REFERENCE, foobar, 72", "MURMUR2, foobar, 166"})
     void eachHashTreatsItsSignAsItsClientDoes(KeyHash hash, String key, int partition) {
-        assertThat(hash.partitionOf(Utils.utf8(key), 1_000)).isEqualTo(partition);
+        assertThat(KeyHashing.partitionOf(hash, Utils.utf8(key), 1_000)).isEqualTo(partition);
     }
 
     @ParameterizedTest
