@@ -11,7 +11,9 @@ import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.push.core.KeyHash;
 import io.kagami.mirror.push.leader.KeyHashing;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.sim.cut.StopKiller;
 import io.kagami.sim.undo.UndoWorld.Snapshot;
+import io.kagami.sim.world.Node;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -147,18 +149,19 @@ class UndoKeysTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"0, true", "1, true", "0, false", "1, false"})
+    @CsvSource({"0, true, 3", "1, false, 3", "1, true, 1", "3, false, 1"})
     @Tag("full")
-    void aCrashAfterOneLogsAppendRepeatsNoRecord(int partition, boolean hashed) {
-        UndoWorld.simulate(3, world -> {
+    void aCrashBetweenAnAppendAndItsProgressRepeatsNoRecord(int earlierAppends, boolean hashed, int nodes) {
+        UndoWorld.simulate(nodes, world -> {
             Producer producer = new Producer(world, hashed ? hashing(KeyHash.MURMUR2) : CUSTOM);
-            long end = world.log(partition).end;
+
             producer.recreate(3);
             producer.write(0, OLD_KEYS);
             producer.write(0, OLD_KEYS);
 
-            ok(world.undoDespite(
-                    null, () -> world.mirror.log(TOPIC, partition).end() > end + 1, () -> world.mirror.crash(true)));
+            StopKiller killer = new StopKiller(world.simulated, Node::kill);
+            killer.aim("append:before-progress", StopKiller.Victim.COORDINATOR, earlierAppends);
+            ok(world.undoDespite(null, () -> !killer.isAimed(), world.mirror::restartAll));
 
             producer.requireInPlace(world::onSource);
         });

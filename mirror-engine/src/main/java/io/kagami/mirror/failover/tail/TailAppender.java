@@ -2,6 +2,7 @@ package io.kagami.mirror.failover.tail;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.kagami.mirror.Failpoint;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Halt;
@@ -171,6 +172,12 @@ public final class TailAppender {
                                                                 copy.transactions(),
                                                                 false,
                                                                 copy.placement())))
+                                        .thenApply(step -> {
+                                            if (step.records() > 0) {
+                                                Failpoint.reached("append:before-progress");
+                                            }
+                                            return step;
+                                        })
                                         .thenCompose(step -> rows.put(Map.of(
                                                         row,
                                                         new Progress(
