@@ -45,6 +45,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
@@ -74,6 +75,10 @@ public final class SourceCluster {
 
     private SourceShares shares;
     private ClusterClient client;
+
+    /** Null for a mirror that is only planned. */
+    private UndoClients undoClients;
+
     private final Consumer<String> onWrongCluster;
     private final Map<String, Topic> topics = new HashMap<>();
     private Set<String> mirrorMakerAliases = Set.of();
@@ -106,7 +111,8 @@ public final class SourceCluster {
         static final Leader NONE = new Leader(-1, -1);
     }
 
-    private record Topic(Uuid id, Map<Integer, Leader> leaders) {}
+    /** @param replicas 0 unless the last response has shown the topic */
+    private record Topic(Uuid id, Map<Integer, Leader> leaders, int replicas) {}
 
     /** A leader epoch below the known one, and since when metadata has reported only lower ones. */
     private record EpochRegression(Leader reported, long sinceMs) {}
@@ -170,6 +176,7 @@ public final class SourceCluster {
             pinned = expected;
         }
         old.close();
+        closeUndoClients();
     }
 
     /** Requests the named topics, or all for null. It succeeds only after the cluster id is pinned and verified. */
@@ -255,6 +262,32 @@ public final class SourceCluster {
     /** A change of the connection settings replaces it, so it must not be kept. */
     public ClusterClient client() {
         return client;
+    }
+
+    /** @param connect takes an undo's sealed credentials */
+    public void connectUndosWith(Function<Map<String, String>, ClusterClient> connect) {
+        undoClients = new UndoClients(mirror, connect);
+        target.ifPresent(separate -> separate.connectUndosWith(connect));
+    }
+
+    /** As {@link #client()}, but with an undo's credentials if there are any. It reaches the brokers that the mirror's own client has verified. */
+    ClusterClient client(Map<String, String> credentials) {
+        if (credentials.isEmpty()) {
+            return client;
+        }
+        ClusterClient other = undoClients.of(credentials);
+        other.learn(nodes());
+        return other;
+    }
+
+    Map<String, String> credentialsFor(String topic) {
+        return UndoClients.credentialsFor(mirror, topic);
+    }
+
+    private void closeUndoClients() {
+        if (undoClients != null) {
+            undoClients.closeAll();
+        }
     }
 
     public SourceFaults faults() {
@@ -345,6 +378,7 @@ public final class SourceCluster {
     private void learn(ClusterMetadata.Topic topic) {
         faults.onResponse(AclOperation.DESCRIBE, topic.name(), topic.errorCode());
         if (topic.errorCode() != 0) {
+            topics.computeIfPresent(topic.name(), (name, last) -> new Topic(last.id(), last.leaders(), 0));
             return;
         }
         Topic before = topics.get(topic.name());
@@ -367,7 +401,7 @@ public final class SourceCluster {
                 lower.remove(info.partition());
             }
         }
-        topics.put(topic.name(), new Topic(topic.topicId(), leaders));
+        topics.put(topic.name(), new Topic(topic.topicId(), leaders, topic.replicas()));
     }
 
     /** Checks a reported cluster id against the pinned one. Null passes. */
@@ -499,6 +533,11 @@ public final class SourceCluster {
     /** The partition count in the last metadata; 0 if the topic is unknown. */
     public int partitions(String topic) {
         return knows(topic) ? topics.get(topic).leaders().size() : 0;
+    }
+
+    /** The replication factor in the last metadata; 0 if that has not shown the topic. */
+    public int replicas(String topic) {
+        return knows(topic) ? topics.get(topic).replicas() : 0;
     }
 
     /** Time since the last response of any broker, or {@link Long#MAX_VALUE} before the first. */
@@ -723,6 +762,7 @@ public final class SourceCluster {
     public void close() {
         target.ifPresent(SourceCluster::close);
         client.close();
+        closeUndoClients();
     }
 
     Flow flow() {

@@ -368,6 +368,8 @@ public enum Remedy {
                     "To use markers instead, end the push with --off, and run `kagami mirrors push NAME --topics TOPICS --recreate` while the cleaner is off",
                     "deletes the target's topic")),
     ALLOW_ON_TARGET("Add these ACLs on the target", "recover NAME --topics TOPICS"),
+    START_BROKERS(
+            "Start the missing brokers. To accept fewer replicas, lower the config mirror.source.replication.factor of Kagami's topic with `kagami configs alter ...`"),
     ALLOW_TARGET_CONFIGS(
             "Allow that in the target's policy, or give the topic a value that the target accepts. If only the policy for new topics refuses it, create the topic on the target first"),
     TIER_TARGET(
@@ -408,8 +410,9 @@ public enum Remedy {
     REVIEW_KEPT("Review it with `kagami mirrors kept NAME`"),
     UNDO_TO_POINT(
             "To undo what it has mirrored, such as bad records, a group reset or a purge, add --to with a time before the mistake"),
-    UNDO_AGAIN(
-            "Fix the cause, such as a running producer. Then repeat the undo without --to, which continues where it has ended"),
+    LEND_RIGHTS(
+            "Add --source-config with the client file of a principal that has these rights, or grant them to the one in use"),
+    UNDO_AGAIN("Fix the cause. Then repeat the undo without --to, which continues where it has ended"),
     SELECT_SHARING_TOPICS("Add them to --topics, or add --force if their transactions may become partial"),
     RECOVER_POINT("If you have a backup, return the topic from it as in docs/operate/backup.md"),
     FAIL_BACK("To return it to Kafka, see docs/mirror/failback.md"),
@@ -418,6 +421,8 @@ public enum Remedy {
             "Check the name. If Kagami has deleted its copy, return the topic from the backup as in docs/operate/backup.md"),
     UNDO_EARLIER(
             "If that undo was right, nothing is left to do. Otherwise give an earlier time, or add --force to bring those records back"),
+    PRODUCE_KEYS_AGAIN(
+            "Save the new topic's records with a consumer, and produce them again later with the application's partitioner. An undo works once that topic is empty or absent"),
     REVIEW_OR_FORCE_TAIL(
             "Salvage it without --append, and review the kept records",
             new Destructive("To append it anyway, add --force", "replaces newer values with older ones")),

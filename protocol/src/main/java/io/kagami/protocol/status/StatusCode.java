@@ -362,6 +362,10 @@ public enum StatusCode {
             DIFFERS,
             "the source has {partitions} partitions, and the destination has fewer; add them with `kagami topics alter ...`",
             Remedy.REPEAT_SALVAGE),
+    TAIL_KEYS_UNPLACED(
+            DIFFERS,
+            "the keys of the source's new topic (partitions: {source}) have no certain place in the old one (partitions: {destination}), because {reason}",
+            Remedy.PRODUCE_KEYS_AGAIN),
     TAIL_NOT_STOPPED(DIFFERS, "the topic is not stopped; only a failover or a drain leaves records to salvage"),
     TAIL_COPIED_BACK(
             DIFFERS, "the topic was pushed or mirrored back, so the source's newer records are no tail of this stop"),
@@ -1149,7 +1153,7 @@ public enum StatusCode {
     // The plan of a push
     PUSH_CREATES(
             DIFFERS,
-            "the topic is created< on the {side}> (partitions: {partitions}, replication factor: {replicas})< with {configs}>"),
+            "the topic is created< on the {side}> (partitions: {partitions}, replication factor: {replicas})< with {configs}><; the target has too few brokers for the source's factor of {former}>"),
     PUSH_ORIGIN(DIFFERS, "this cluster's topic has not come from the target, but was {origin}"),
     UNDO_NOTHING(DIFFERS, "Kagami keeps nothing that the source's topic has lost", Remedy.UNDO_TO_POINT),
     UNDO_OF_STOPPED(
@@ -1157,6 +1161,13 @@ public enum StatusCode {
             "the topic has been failed over, so applications may be using it on this cluster",
             Remedy.FAIL_BACK),
     UNDO_IMPOSSIBLE(DIFFERS, "the topic cannot be undone: {reason}", Remedy.RECOVER_POINT),
+    UNDO_DENIED(
+            DIFFERS,
+            "the undo lacks rights on the source<; on the topic: {onTopic}><; READ on the groups {groups}><; on the cluster: {onCluster}>",
+            Remedy.LEND_RIGHTS),
+    UNDO_CONFIG_REAPPLIED(
+            DIFFERS,
+            "somebody has set {configs} on the source during the undo, which removes the returned records; correct that on the topic, and in the tool that manages it"),
     UNDO_NO_COPY(DIFFERS, "the mirror has no topic with this name", Remedy.CHECK_UNDO_NAME),
     UNDO_GIVEN_UP(
             DIFFERS,
@@ -1174,7 +1185,7 @@ public enum StatusCode {
             "the undo has not finished, so keep the topic's applications stopped<: {reason}>",
             Remedy.UNDO_AGAIN),
     UNDO_NOT_BEGUN(DIFFERS, "nothing was changed, because {reason}"),
-    UNDO_STEP(DIFFERS, "step {number} of {steps}: {step}< ({detail})>"),
+    UNDO_STEP(DIFFERS, "step {number} of {steps}: {step}< ({detail})><; the applications of {finished} can start>"),
     UNDO_APPLICATIONS(
             DIFFERS, "stop the topic's producers< and all members of the groups {groups}>; the undo waits for that"),
     UNDO_RESTORES(DIFFERS, "the source's topic {mistake}; records that return at their offsets: <{bound} >{records}"),
@@ -1182,7 +1193,7 @@ public enum StatusCode {
             DIFFERS, "records were written after the mistake, and are appended at new offsets: <{bound} >{records}"),
     UNDO_MOVES_PARTITIONS(
             DIFFERS,
-            "the source's new topic has {source} partitions and the old one had {destination}, so appended keys may be in other partitions than before"),
+            "the source's new topic has {source} partitions and the old one had {destination}, so each appended key goes to the partition that it has in the old one"),
     UNDO_TO_POINT(
             DIFFERS,
             "the topic and its groups return to {time}; later records are removed from it, and kept: <{bound} >{records}"),
@@ -1201,7 +1212,7 @@ public enum StatusCode {
             "Kagami saves deleted records only if a group has not read them, and has saved none of the partitions {partitions}; if those have lost records too, undo with --to"),
     UNDO_LACKS_SETTINGS(
             DIFFERS,
-            "Kagami does not know the old topic's replication factor or excluded configs, such as unclean.leader.election.enable; check them on the source afterwards"),
+            "the topic was lost before the upgrade of Kagami, which therefore does not know its replication factor or excluded configs; check them on the source afterwards"),
     UNDO_PLACEHOLDERS(
             DIFFERS,
             "the undo writes empty records and removes them again, and cannot see a consumer that uses assign() and would get them",
@@ -1351,6 +1362,10 @@ public enum StatusCode {
             DIFFERS,
             "an earlier push has left fillers in the target's partition {partitions}, and they cannot be removed, because {reason}",
             Remedy.RECREATE_TARGET),
+    PUSH_TOO_FEW_BROKERS(
+            DIFFERS,
+            "the source's topic had {replicas} replicas, and the source now has {brokers} running brokers",
+            Remedy.START_BROKERS),
     PUSH_TOPIC_TAKEN(
             DIFFERS,
             "another client has created the target's topic before the push could; stop the clients that use it;"

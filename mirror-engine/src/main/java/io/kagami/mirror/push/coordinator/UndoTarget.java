@@ -8,15 +8,17 @@ import io.kagami.mirror.peer.PushCalls;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups;
+import io.kagami.mirror.ports.LocalPushes.PushedTopic;
+import io.kagami.mirror.push.coordinator.TargetTopics.Template;
 import io.kagami.mirror.push.coordinator.TargetTopics.Topic;
 import io.kagami.mirror.push.core.ConfigChanges;
 import io.kagami.mirror.push.core.FinalConfigs;
 import io.kagami.mirror.push.core.PushConfigs;
 import io.kagami.mirror.push.core.TargetConfigs;
-import io.kagami.mirror.source.TargetClient;
 import io.kagami.mirror.status.TargetLog;
 import io.kagami.mirror.sync.configs.core.DestinationConfigs;
 import io.kagami.mirror.sync.configs.core.RetentionRules;
+import io.kagami.mirror.sync.configs.core.SourceReplicas;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.PushCost;
 import io.kagami.protocol.status.StatusCode;
@@ -29,19 +31,11 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.Errors;
 
 /** What an undo needs to know of the source before it stops a topic, including all that its push and handover would refuse. Used on the mirror's loop only. */
 public final class UndoTarget {
     private static final Set<String> RETENTION = Set.of("retention.ms", "retention.bytes");
-    private static final List<AclOperation> NEEDED = List.of(
-            AclOperation.READ,
-            AclOperation.WRITE,
-            AclOperation.DELETE,
-            AclOperation.DESCRIBE_CONFIGS,
-            AclOperation.ALTER_CONFIGS);
-
     /** @param configs the target's defaults if the topic does not exist */
     public record State(Topic topic, List<TargetLog> logs, TargetConfigs configs) {}
 
@@ -51,36 +45,54 @@ public final class UndoTarget {
         this.peers = peers;
     }
 
+    /** @param credentials the undo's own, or none */
+    public UndoTarget with(Map<String, String> credentials) {
+        return new UndoTarget(peers.with(peers.client().with(credentials)));
+    }
+
+    /** The configs of a pushed topic by which the source removes records that the undo returns. Only somebody else can have set them. */
+    public CompletableFuture<Map<String, String>> harmfulConfigs(PushedTopic topic) {
+        return peers.topics()
+                .describe(topic.name())
+                .thenCompose(found -> found.id().equals(topic.push().target().topicId())
+                        ? peers.topics()
+                                .configs(topic.name(), found.controller())
+                                .thenApply(peers.configs(topic).last()::removingMore)
+                        : completedFuture(Map.<String, String>of()));
+    }
+
     /** Fails with a {@link Halt} if a right is missing. */
     public CompletableFuture<State> read(LocalTopic local) {
-        return peers.topics().describe(local.name()).thenCompose(topic -> {
-            List<AclOperation> missing = NEEDED.stream()
-                    .filter(operation -> !topic.allows(operation))
-                    .toList();
-            if (!missing.isEmpty()) {
-                throw new Halt(TargetClient.denied(missing, local.name()));
-            }
-            return topic.exists()
-                    ? peers.logsOf(topic)
-                            .thenCombine(
-                                    peers.topics().configs(local.name(), topic.controller()),
-                                    (logs, configs) -> new State(topic, logs, configs))
-                    : peers.topics()
-                            .template(topic, local.partitions())
-                            .thenApply(template -> new State(
-                                    topic,
-                                    List.of(),
-                                    template.orElseThrow(() -> new Refused(
-                                                    Errors.TOPIC_ALREADY_EXISTS.code(),
-                                                    "the topic is being created or deleted on the source"))
-                                            .configs()));
-        });
+        return peers.topics()
+                .describe(local.name())
+                .thenCompose(topic -> {
+                    UndoRights rights = new UndoRights(peers, local, topic);
+                    return rights.seemComplete()
+                            ? completedFuture(topic)
+                            : rights.require().thenApply(allowed -> topic);
+                })
+                .thenCompose(topic -> {
+                    return topic.exists()
+                            ? peers.logsOf(topic)
+                                    .thenCombine(
+                                            peers.topics().configs(local.name(), topic.controller()),
+                                            (logs, configs) -> new State(topic, logs, configs))
+                            : peers.topics()
+                                    .template(topic, local.partitions())
+                                    .thenApply(template -> new State(
+                                            topic,
+                                            List.of(),
+                                            template.orElseThrow(() -> new Refused(
+                                                            Errors.TOPIC_ALREADY_EXISTS.code(),
+                                                            "the topic is being created or deleted on the source"))
+                                                    .configs()));
+                });
     }
 
     /** Completes with the cost of the push, or fails with a {@link Halt}. */
     public CompletableFuture<PushCost> check(LocalTopic local, State state, boolean acceptsMarkers) {
         DestinationConfigs own = peers.localConfigs(local.name());
-        TargetConfigs configs = state.configs();
+        TargetConfigs configs = template(local, state).configs();
         List<String> conflicts = conflicts(new FinalConfigs(configs, own, false).shorterRetention());
         if (state.topic().exists() && state.topic().id().equals(Uuid.ZERO_UUID)) {
             throw new Halt(StatusCode.PUSH_UNSUPPORTED.of("the topic has no ID; raise inter.broker.protocol.version"));
@@ -91,18 +103,13 @@ public final class UndoTarget {
         if (!conflicts.isEmpty()) {
             throw new Halt(StatusCode.HANDOVER_DELETES.of(Texts.some(conflicts)));
         }
-        if (state.topic().replicas() > state.topic().brokers().size()) {
+        if (template(local, state).replicas() > state.topic().brokers().size()) {
             throw new Halt(StatusCode.UNDO_NOT_BEGUN.of("the topic has "
                     + state.topic().replicas() + " replicas, and fewer brokers of the source are running"));
         }
-        HandoverGroups groups = new HandoverGroups(peers, List.of(local.name()));
-        return peers.topics()
-                .mayWriteMarkers(local.name())
-                .thenAccept(may -> refuse(may ? Optional.empty() : Optional.of(TargetClient.markersDenied())))
-                .thenCompose(allowed -> peers.topics().template(state.topic(), local.partitions()))
-                .thenCompose(mayCreate -> groups.missingAcls())
-                .thenAccept(UndoTarget::refuse)
-                .thenCompose(allowed -> groups.otherTypes())
+        return new UndoRights(peers, local, state.topic())
+                .require()
+                .thenCompose(allowed -> new HandoverGroups(peers, List.of(local.name())).otherTypes())
                 .thenAccept(UndoTarget::refuse)
                 .thenCompose(accepted -> checkPush(local, state, acceptsMarkers));
     }
@@ -110,15 +117,10 @@ public final class UndoTarget {
     private CompletableFuture<PushCost> checkPush(LocalTopic local, State state, boolean acceptsMarkers) {
         DestinationConfigs own = peers.localConfigs(local.name());
         Topic topic = state.topic();
-        TargetConfigs configs =
-                topic.exists() ? state.configs() : new FinalConfigs(state.configs(), own, false).forNewTopic();
-        FinalConfigs last = new FinalConfigs(configs, own, false);
-        ConfigTrial trial = new ConfigTrial(
-                peers.topics(),
-                topic,
-                local.partitions(),
-                new TargetTopics.Template(topic.exists() ? topic.replicas() : -1, configs));
-        Map<String, String> retention = retention(state.configs(), own);
+        Template template = template(local, state);
+        FinalConfigs last = new FinalConfigs(template.configs(), own, false);
+        ConfigTrial trial = new ConfigTrial(peers.topics(), topic, local.partitions(), template);
+        Map<String, String> retention = retention(template.configs(), own);
         PushConfigs sweeping = new PushConfigs(last, PushConfigs.sealBytes(last));
         return new TargetCleaner(peers).obstacle(trial, sweeping, true).thenCompose(noFillers -> peers.outlook(
                         local, id -> 0, retention, noFillers.isEmpty() ? last.compactionLagMs() : -1)
@@ -140,6 +142,20 @@ public final class UndoTarget {
                 .thenApply(costs -> costs.stream().reduce(PushCost.NONE, PushCost::plus)));
     }
 
+    /** What the source's topic has before the push changes its configs. Throws a {@link Halt} if the source has too few brokers. */
+    private Template template(LocalTopic local, State state) {
+        NewTopicPlan plan = new NewTopicPlan(peers, local, state.topic(), true);
+        Template present = new Template(state.topic().replicas(), state.configs());
+        return !state.topic().exists() || plan.isReplaced() ? plan.from(present) : present;
+    }
+
+    /** Says with which replicas and overrides a deleted or recreated topic returns. */
+    public Notice creation(LocalTopic local, State state) {
+        return SourceReplicas.of(peers.localConfigs(local.name())).isPresent()
+                ? new NewTopicPlan(peers, local, state.topic(), true).notice(template(local, state))
+                : StatusCode.UNDO_LACKS_SETTINGS.of();
+    }
+
     private static void refuse(Optional<Notice> cause) {
         cause.ifPresent(found -> {
             throw new Halt(found);
@@ -148,13 +164,15 @@ public final class UndoTarget {
 
     /** The configs that the handover would change on the source. A null value removes an override. */
     public Map<String, String> changes(LocalTopic local, State state) {
-        FinalConfigs last = new FinalConfigs(state.configs().original(), peers.localConfigs(local.name()), false);
-        return new ConfigChanges(new PushConfigs(last, 0), List.of()).afterHandover(state.configs());
+        TargetConfigs configs = state.topic().exists() ? template(local, state).configs() : state.configs();
+        FinalConfigs last = new FinalConfigs(configs.original(), peers.localConfigs(local.name()), false);
+        return new ConfigChanges(new PushConfigs(last, 0), List.of()).afterHandover(configs);
     }
 
     /** Whether this cluster retains more than the source will. */
     public boolean keepsHistory(LocalTopic local, State state) {
-        return !retention(state.configs(), peers.localConfigs(local.name())).isEmpty();
+        return !retention(template(local, state).configs(), peers.localConfigs(local.name()))
+                .isEmpty();
     }
 
     /** The limits of the source's own retention, if this cluster keeps a longer history. See {@link PushCalls.Target#retention}. */

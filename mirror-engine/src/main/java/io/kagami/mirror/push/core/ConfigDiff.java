@@ -60,6 +60,7 @@ public record ConfigDiff(FinalConfigs last, TargetConfigs after) {
         own.keySet().removeAll(Offloading.KEYS);
         RetentionRules.placeholderKeys(local).forEach(own::remove);
         Map<String, String> wanted = new TreeMap<>(UnsyncedConfigs.of(local));
+        wanted.remove(MinIsr.KEY);
         wanted.putAll(own);
         after.values().keySet().stream()
                 .filter(key -> EffectiveConfigs.isSyncedWhenInherited(key)

@@ -147,6 +147,30 @@ public record FinalConfigs(TargetConfigs original, DestinationConfigs local, boo
         return original.withMissing(original.changesTo(wanted));
     }
 
+    /**
+     * Adds the overrides that the source's topic had, and that no handover sets because the sync has left them out.
+     *
+     * @param exclusive whether they also replace those that a client has given its own topic of this name
+     */
+    public TargetConfigs asOnSource(boolean exclusive) {
+        Map<String, String> former = new TreeMap<>(UnsyncedConfigs.of(local));
+        former.entrySet()
+                .removeIf(each -> !original.values().containsKey(each.getKey())
+                        || Offloading.KEYS.contains(each.getKey())
+                        || (UnsyncedConfigs.KEPT_WHEN_INHERITED.contains(each.getKey())
+                                && !original.overridden().contains(each.getKey())
+                                && original.has(each.getKey(), each.getValue())));
+        former.keySet().removeIf(key -> carriedOver(key).isPresent());
+        if (!exclusive) {
+            return original.withMissing(former);
+        }
+        // Kafka turns tiering off only by deleting the tiered records.
+        original.overridden().stream()
+                .filter(key -> carriedOver(key).isEmpty() && !Offloading.KEYS.contains(key))
+                .forEach(key -> former.putIfAbsent(key, null));
+        return original.with(former, original);
+    }
+
     /** The values that a handover carries over, and that delete records which the target has kept. */
     public Map<String, String> destructiveChanges() {
         Map<String, String> destructive = new TreeMap<>();
@@ -155,6 +179,18 @@ public record FinalConfigs(TargetConfigs original, DestinationConfigs local, boo
                         || (key.equals(POLICY) && !original.isCompacted() && isCompacted()))
                 .ifPresent(value -> destructive.put(key, value)));
         return destructive;
+    }
+
+    /** Those of the target's present configs that remove records which these keep. A push and its sweeps set none of them. */
+    public Map<String, String> removingMore(TargetConfigs now) {
+        Map<String, String> found = new TreeMap<>(now.values());
+        found.entrySet().removeIf(each -> switch (each.getKey()) {
+            case RETENTION_MS, RETENTION_BYTES ->
+                ConfigRules.loss(each.getKey(), value(each.getKey()), each.getValue()) == null;
+            case POLICY -> isCompacted() || !now.isCompacted();
+            default -> true;
+        });
+        return found;
     }
 
     /** The target's own configs that return at a handover, and would delete records that this cluster keeps. */

@@ -20,6 +20,7 @@ import io.kagami.mirror.sync.configs.core.HeldRecords;
 import io.kagami.mirror.sync.configs.core.Offloading;
 import io.kagami.mirror.sync.configs.core.RetentionRules;
 import io.kagami.mirror.sync.configs.core.SourcePolicy;
+import io.kagami.mirror.sync.configs.core.SourceReplicas;
 import io.kagami.mirror.sync.configs.core.SubstituteConfigs;
 import io.kagami.mirror.sync.configs.core.UnsyncedConfigs;
 import io.kagami.mirror.sync.timer.SyncTimer;
@@ -469,6 +470,9 @@ public final class ConfigSync {
                                     inputs -> pins(topic)));
             if (coordinating && isActive(topic)) {
                 changes.putAll(mirror.offloadOverrides(topic, destination.overrides(), Optional.empty()));
+                if (mirror.cluster().supports(Feature.FORMAT_11)) {
+                    changes.putAll(SourceReplicas.change(destination.overrides(), configs.replicas(topic)));
+                }
             }
             if (heldStarts.contains(topic) && !RetentionRules.isStartHeld(destination)) {
                 changes.put(RetentionRules.START_HELD, "true");

@@ -10,6 +10,8 @@ import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.push.coordinator.Pushes;
 import io.kagami.mirror.push.coordinator.UndoTarget;
+import io.kagami.mirror.push.core.KeyPlacement;
+import io.kagami.mirror.push.core.SavedTarget;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.sync.Syncs;
@@ -19,6 +21,7 @@ import io.kagami.protocol.status.MirrorOperation;
 import io.kagami.protocol.status.StatusCode;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -38,11 +41,18 @@ record UndoContext(
         UndoTarget target,
         TailAppender appender,
         StoredRows<UndoPlan> plans,
+        StoredUnits units,
         Function<OperationRequest, CompletionStage<MirrorOperation>> submit) {
     /** How long a step is repeated. It covers an election on either cluster. */
     private static final long RETRY_MS = 20_000;
 
     static final int TOPICS_AT_ONCE = 16;
+
+    /** For an undo that has these credentials of its own, or none. */
+    UndoContext with(Map<String, String> credentials) {
+        return new UndoContext(
+                mirror, source, leaders, syncs, pushes, target.with(credentials), appender, plans, units, submit);
+    }
 
     Flow flow() {
         return mirror.flow();
@@ -86,6 +96,18 @@ record UndoContext(
                         Set.of(UndoPlan.Position.STOPPING, UndoPlan.Position.STOPPED, UndoPlan.Position.PUSHED)
                                 ::contains)
                 .isPresent();
+    }
+
+    /** Where the keys of the source's topic go, if it was recreated. Fails with a {@link Halt} if one has no place. */
+    CompletableFuture<KeyPlacement> place(LocalCluster.LocalTopic topic, UndoTarget.State source, boolean dryRun) {
+        return appender.place(
+                topic,
+                source.topic().id(),
+                source.logs().stream()
+                        .map(log -> new SavedTarget.Range(
+                                log.startOffset(), dryRun ? log.lastStableOffset() : log.endOffset()))
+                        .toList(),
+                dryRun);
     }
 
     /** The unacknowledged deletions of the topics' records. */
