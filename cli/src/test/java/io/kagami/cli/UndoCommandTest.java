@@ -60,9 +60,7 @@ class UndoCommandTest {
 
     @Test
     void aClientFileIsSentButNeverPrinted(@TempDir Path directory) throws IOException {
-        Path file = Files.writeString(
-                directory.resolve("admin.properties"),
-                """
+        Path file = Files.writeString(directory.resolve("admin.properties"), """
                 security.protocol=SASL_PLAINTEXT
                 sasl.mechanism=PLAIN
                 sasl.username=admin

@@ -98,9 +98,10 @@ public final class LogDirectories implements LogDirectory {
 
     /** A broker needs one instance, which remembers the positions of its reads. */
     public SalvageInventory newSalvageInventory() {
-        return new SalvageInventory(disk, this::states, () -> open().stream()
-                .map(FileLogDirectory::root)
-                .toList());
+        return new SalvageInventory(
+                disk,
+                this::states,
+                () -> open().stream().map(FileLogDirectory::root).toList());
     }
 
     /** Logs that go from one of the directories to another. */
@@ -189,9 +190,11 @@ public final class LogDirectories implements LogDirectory {
     /** Whether there are partition directories in it; false as well when it cannot be read. */
     public static boolean holdsLogs(Path directory) {
         try {
-            return new FileDisk().list(directory).stream().anyMatch(child -> DirectoryNames.parse(
-                            child.getFileName().toString())
-                    .isPresent());
+            return new FileDisk()
+                    .list(directory).stream()
+                            .anyMatch(child -> DirectoryNames.parse(
+                                            child.getFileName().toString())
+                                    .isPresent());
         } catch (IOException unreadable) {
             LOG.atDebug()
                     .addKeyValue("directory", directory)
@@ -216,9 +219,11 @@ public final class LogDirectories implements LogDirectory {
                 }));
         moves.settle(prepared.values(), prepared.size() == slots.size());
         Map<LogName, List<Path>> places = new HashMap<>();
-        prepared.values().forEach(directory -> directory.found().forEach(name -> places.computeIfAbsent(
-                        name, any -> new ArrayList<>())
-                .add(directory.root())));
+        prepared.values()
+                .forEach(directory -> directory
+                        .found()
+                        .forEach(name -> places.computeIfAbsent(name, any -> new ArrayList<>())
+                                .add(directory.root())));
         Map<LogName, String> refused = new HashMap<>();
         places.forEach((name, paths) -> {
             if (paths.size() > 1) {
@@ -330,6 +335,7 @@ public final class LogDirectories implements LogDirectory {
                         "nothing to salvage: log " + name + " is in no data directory that is online", null)));
     }
 
+    @SuppressWarnings("ReferenceEquality") // a moving log is open in two directories
     FileLogDirectory holding(PartitionLog log) {
         for (FileLogDirectory directory : open()) {
             if (directory.get(log.name()).orElse(null) == log) {
@@ -379,7 +385,8 @@ public final class LogDirectories implements LogDirectory {
         Map<FileLogDirectory, List<NewLog>> shares = new HashMap<>();
         for (NewLog log : wanted) {
             List<FileLogDirectory> beside = log.beside().stream()
-                    .flatMap(other -> online.stream().filter(each -> each.get(other).isPresent()))
+                    .flatMap(other ->
+                            online.stream().filter(each -> each.get(other).isPresent()))
                     .toList();
             shares.computeIfAbsent(placeFor(log.name(), beside.isEmpty() ? online : beside), any -> new ArrayList<>())
                     .add(log);

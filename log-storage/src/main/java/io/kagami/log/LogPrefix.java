@@ -1,10 +1,10 @@
 package io.kagami.log;
 
-import io.kagami.log.core.ProducerSnapshot;
 import io.kagami.log.core.ProducerEntry;
+import io.kagami.log.core.ProducerSnapshot;
 import java.io.IOException;
-import java.util.List;
 import java.nio.ByteBuffer;
+import java.util.List;
 
 /**
  * What a log needs in order to continue after batches that it does not have.

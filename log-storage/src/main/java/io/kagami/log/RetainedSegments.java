@@ -1,12 +1,7 @@
 package io.kagami.log;
 
-import io.kagami.log.LogReader.Check;
 import io.kagami.log.disk.Checkpoint;
 import io.kagami.log.disk.Disk;
-import io.kagami.log.disk.DiskFile;
-import io.kagami.log.disk.SpaceFloor.Writer;
-import io.kagami.log.segment.Segment;
-import io.kagami.log.segment.SegmentList;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -38,7 +33,6 @@ public final class RetainedSegments {
 
     private static final String FORMAT_8_DIRECTORY = SavedRange.DIRECTORY + "/handover";
     private static final String TEMPORARY = "segment" + Checkpoint.TEMPORARY;
-
 
     private static final Pattern NAME =
             Pattern.compile("(\\p{XDigit}{8}(?:-\\p{XDigit}{4}){3}-\\p{XDigit}{12})-(\\d{1,9})"
@@ -81,7 +75,6 @@ public final class RetainedSegments {
     RetainedSegments(Disk disk, Supplier<List<Path>> roots) {
         this.disk = disk;
         this.roots = roots;
-        
     }
 
     /** The keys that have files. */
@@ -157,8 +150,6 @@ public final class RetainedSegments {
         return files;
     }
 
-
-
     private void add(TailId key, Part part) {
         parts.computeIfAbsent(key, any -> new TreeMap<>()).put(part.from, part);
     }
@@ -173,10 +164,6 @@ public final class RetainedSegments {
                 .filter(part -> offset < part.to);
     }
 
-
-
-
-
     /** The first offsets of [from, to) that are not kept yet. */
     public Span firstGap(TailId key, long from, long to) {
         long offset = from;
@@ -186,8 +173,6 @@ public final class RetainedSegments {
         Long next = partsOf(key).higherKey(offset);
         return new Span(offset, next == null ? to : Math.min(to, next));
     }
-
-
 
     /** The ranges that pins keep, ascending. */
     public List<Span> pinned(TailId key) {
@@ -204,10 +189,6 @@ public final class RetainedSegments {
                 .filter(span -> offset < span.to() && span.to() <= keptEnd)
                 .findFirst();
     }
-
-
-
-
 
     /**
      * Returns verified batches from the one that contains the offset, or the first after a compaction gap. The buffer is empty if they are pinned, or not kept.

@@ -57,8 +57,6 @@ final class SalvageFiles {
         return store(rangeOf(log, from, to, ""), out -> write(log, from, to, out));
     }
 
-
-
     /** As {@link #copy}, of bytes that are not in the log. */
     SalvageFile keep(PartitionLog log, long from, long to, String suffix, ByteBuffer bytes) {
         return store(rangeOf(log, from, to, suffix), out -> {

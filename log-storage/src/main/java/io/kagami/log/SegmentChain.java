@@ -1,6 +1,5 @@
 package io.kagami.log;
 
-import io.kagami.log.segment.TrustedLoad;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ScarceFiles;
 import io.kagami.log.disk.Disk;
@@ -13,6 +12,7 @@ import io.kagami.log.segment.SegmentLoad;
 import io.kagami.log.segment.SegmentSettings;
 import io.kagami.log.segment.SegmentTruncation;
 import io.kagami.log.segment.SegmentTruncation.Truncated;
+import io.kagami.log.segment.TrustedLoad;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

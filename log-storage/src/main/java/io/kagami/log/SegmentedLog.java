@@ -84,6 +84,7 @@ final class SegmentedLog implements PartitionLog {
 
     /** A crash can undo the roll that follows a link, in either of the two logs. */
     private boolean activeMayBeShared = true;
+
     private volatile boolean moved;
 
     SegmentedLog(

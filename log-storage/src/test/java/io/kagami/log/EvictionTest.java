@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.log.LogReader.Check;
 import io.kagami.log.LogReader.Chunk;
-import io.kagami.log.RetainedSegments.TailId;
 import io.kagami.log.clean.Pace;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ControlRecord;
@@ -214,8 +213,6 @@ class EvictionTest {
         assertThat(directory.salvage(NAME, 4, 8).orElseThrow().bytes())
                 .isEqualTo(log.view().localSizeInBytes());
     }
-
-
 
     @Test
     void theActiveAndSuspectSegmentsStay() {

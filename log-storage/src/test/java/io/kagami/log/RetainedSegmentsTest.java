@@ -8,7 +8,6 @@ import io.kagami.log.RetainedSegments.Span;
 import io.kagami.log.RetainedSegments.TailId;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.disk.Disk;
-import io.kagami.log.disk.DiskSpace;
 import io.kagami.log.disk.FileDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -18,7 +17,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.UUID;
-import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -104,8 +102,6 @@ class RetainedSegmentsTest {
         assertMovedAtStart(dir);
     }
 
-
-
     private RetainedSegments retained(Disk disk) {
         return new RetainedSegments(disk, () -> List.of(dir));
     }
@@ -116,12 +112,10 @@ class RetainedSegmentsTest {
         for (ByteBuffer read = files.read(TAIL, from);
                 read.hasRemaining();
                 read = files.read(TAIL, offsets.getLast() + 1)) {
- offsets.add(BatchHeader.baseOffset(read, 0));
+            offsets.add(BatchHeader.baseOffset(read, 0));
         }
         return offsets;
     }
-
-
 
     private Path writePart(long from, long to, ByteBuffer batches) throws IOException {
         return Files.write(
@@ -138,20 +132,6 @@ class RetainedSegmentsTest {
         assertThat(retained(new FileDisk()).keys()).containsExactly(TAIL);
         assertThat(new FileDisk().list(part.getParent())).containsExactlyInAnyOrder(part, notes);
     }
-
-
-
-
-
-
-
-
-
-
-
-
-
-
 
     @Test
     void aPinEndsAReadAndAGapEndsTheSpan() throws IOException {
@@ -187,13 +167,12 @@ class RetainedSegmentsTest {
     @ParameterizedTest
     @ValueSource(strings = {"torn", "length", "checksum", "order"})
     void aReadReturnsTheBatchesBeforeDamageAndThenFails(String damage) throws IOException {
-        ByteBuffer second =
-                switch (damage) {
-                    case "torn" -> recordAt(2).limit(5);
-                    case "length" -> recordAt(2).putInt(8, 2 << 20);
-                    case "checksum" -> recordAt(2).put(100, (byte) 1);
-                    default -> recordAt(0);
-                };
+        ByteBuffer second = switch (damage) {
+            case "torn" -> recordAt(2).limit(5);
+            case "length" -> recordAt(2).putInt(8, 2 << 20);
+            case "checksum" -> recordAt(2).put(100, (byte) 1);
+            default -> recordAt(0);
+        };
         writePart(1, 3, TestBatches.join(recordAt(1), second));
         RetainedSegments files = retained(new FileDisk());
         assertThat(files.read(TAIL, 1)).isEqualTo(recordAt(1));
@@ -207,8 +186,9 @@ class RetainedSegmentsTest {
         RetainedSegments files = retained(new FileDisk());
         assertThat(files.keys()).containsExactly(TAIL);
         Files.delete(gone);
-        assertThat(files.salvage(TAIL, "t", 0)).singleElement().satisfies(file -> assertThat(file)
-                .hasBinaryContent(bytesOf(recordAt(1))));
+        assertThat(files.salvage(TAIL, "t", 0))
+                .singleElement()
+                .satisfies(file -> assertThat(file).hasBinaryContent(bytesOf(recordAt(1))));
         assertThat(files.keys()).isEmpty();
     }
 }

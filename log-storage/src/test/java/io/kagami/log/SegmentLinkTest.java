@@ -62,7 +62,8 @@ class SegmentLinkTest {
     void bothLogsHaveTheSameFileAndTheLinkedOneOutlivesTheOriginal() throws IOException {
         try (RepairedLog original = original(new FileDisk())) {
             assertThat(kept(original).appendLinked(original.view(), 4)).isTrue();
-            assertThat(Files.isSameFile(segment("t-0", 4), segment("kept-0", 4))).isTrue();
+            assertThat(Files.isSameFile(segment("t-0", 4), segment("kept-0", 4)))
+                    .isTrue();
             assertThat(kept(original).view().epochAt(7)).isEqualTo(3);
 
             kept(original).append(record(), 9);
@@ -107,6 +108,7 @@ class SegmentLinkTest {
     }
 
     @Test
+    @SuppressWarnings("try") // the log is closed and started again
     void aLogThatHasLostItsRollDoesNotAppendToTheSharedFile() throws IOException {
         try (RepairedLog original = original(new FileDisk())) {
             kept(original).appendLinked(original.view(), 0);

@@ -1,6 +1,5 @@
 package io.kagami.mirror;
 
-import io.kagami.mirror.ports.SavedRanges;
 import static io.kagami.mirror.Ports.port;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -31,6 +30,7 @@ import io.kagami.mirror.ports.LocalPushes;
 import io.kagami.mirror.ports.LossLedger;
 import io.kagami.mirror.ports.MirrorJournal;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.ports.SavedRanges;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.protocol.Causes;
@@ -80,7 +80,7 @@ public final class MirrorFixture {
     public final Set<Feature> missingFeatures = new HashSet<>();
     public final Map<String, Function<Object[], Object>> cluster = new HashMap<>();
     public final Map<String, Function<Object[], Object>> local = new HashMap<>();
- public final Map<String, Function<Object[], Object>> saved = new HashMap<>();
+    public final Map<String, Function<Object[], Object>> saved = new HashMap<>();
     public final Map<String, Function<Object[], Object>> journal = new HashMap<>();
     public final Map<String, Function<Object[], Object>> ledger = new HashMap<>();
     public final Map<String, Function<Object[], Object>> groups = new HashMap<>();
@@ -146,7 +146,7 @@ public final class MirrorFixture {
                 null,
                 port(FailoverStore.class, failovers),
                 port(InternalRecords.class, internalRecords),
- port(SavedRanges.class, saved),
+                port(SavedRanges.class, saved),
                 null);
         mirror = new LeaderContext(
                 "m",

@@ -1,6 +1,5 @@
 package io.kagami.broker.admin;
 
-import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.config.BrokerConfigs;
 import io.kagami.broker.config.ClientMetricsConfigs;
 import io.kagami.broker.config.ConfigResults;
@@ -10,6 +9,7 @@ import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.config.TopicDefaults;
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.core.BrokerImage;
+import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.mirror.api.MirrorConfigs;
 import io.kagami.broker.network.Session;
@@ -80,7 +80,9 @@ final class ConfigHandler {
             addSubscriptions(reply);
         }
         if (asked(body, ConfigResource.Type.TOPIC)) {
-            cluster.image().topics().keySet().stream().filter(name -> !OwnTopics.isKept(name)).forEach(name -> add(reply, ConfigResource.Type.TOPIC, name));
+            cluster.image().topics().keySet().stream()
+                    .filter(name -> !OwnTopics.isKept(name))
+                    .forEach(name -> add(reply, ConfigResource.Type.TOPIC, name));
         }
         for (ConfigResource.Type type : List.of(ConfigResource.Type.BROKER, ConfigResource.Type.BROKER_LOGGER)) {
             if (asked(body, type)) {

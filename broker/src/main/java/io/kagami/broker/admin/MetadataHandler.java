@@ -87,12 +87,13 @@ final class MetadataHandler {
         Access access = session.access();
         MetadataResponseData answer =
                 new MetadataResponseData().setClusterId(image.clusterId()).setControllerId(view.controllerId());
-        view.active().forEach(node -> answer.brokers()
-                .add(new MetadataResponseBroker()
-                        .setNodeId(node.id())
-                        .setHost(node.address().host())
-                        .setPort(node.address().port())
-                        .setRack(node.rack())));
+        view.active()
+                .forEach(node -> answer.brokers()
+                        .add(new MetadataResponseBroker()
+                                .setNodeId(node.id())
+                                .setHost(node.address().host())
+                                .setPort(node.address().port())
+                                .setRack(node.rack())));
         if (version >= 8 && version <= 10 && body.includeClusterAuthorizedOperations()) {
             answer.setClusterAuthorizedOperations(clusterOperations(session.access()));
         }

@@ -97,8 +97,12 @@ public final class RaftCluster implements Cluster {
 
     /** As the other, ending the process when the metadata log fails. */
     public static RaftCluster start(Path directory, int nodeId, String clusterIdOrNull, InstantSource clock) {
-        return start(directory, nodeId, clusterIdOrNull, clock, failure -> Runtime.getRuntime()
-                .halt(EXIT_CODE_AFTER_FAILURE));
+        return start(
+                directory,
+                nodeId,
+                clusterIdOrNull,
+                clock,
+                failure -> Runtime.getRuntime().halt(EXIT_CODE_AFTER_FAILURE));
     }
 
     /** Opens the metadata of a stopped node, which must be the only voter. */
@@ -462,9 +466,10 @@ public final class RaftCluster implements Cluster {
                 image.brokers(), added, Platform.current().newRandom().nextInt());
         // A full broker still needs its coordinators.
         Map<Integer, Long> demand = OwnTopics.holdsState(topic) ? Map.of() : room.demand(added, replicas);
-        return room.reserve(this::image, demand).map(RaftCluster::refused).orElseGet(() -> propose(
-                        record.apply(replicas))
-                .whenComplete((result, failure) -> room.release(demand)));
+        return room.reserve(this::image, demand)
+                .map(RaftCluster::refused)
+                .orElseGet(
+                        () -> propose(record.apply(replicas)).whenComplete((result, failure) -> room.release(demand)));
     }
 
     private static CompletionStage<ClusterImage> refused(Refusal refusal) {

@@ -297,6 +297,7 @@ public final class BrokerMirrors implements AutoCloseable {
         return states.phase(topic, partition);
     }
 
+    @SuppressWarnings("ReferenceEquality") // an image shares its unchanged parts
     private void onChange(ClusterImage before, ClusterImage after) {
         if (before.brokerConfigs() != after.brokerConfigs() && !closed) {
             engine.configure(options.get());

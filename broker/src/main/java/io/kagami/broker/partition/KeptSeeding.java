@@ -72,7 +72,8 @@ final class KeptSeeding {
         origin.queueUpkeep(log -> {
             List<SegmentFacts> segments = log.view().facts();
             SegmentFacts active = segments.get(segments.size() - 1);
-            if (active.sizeInBytes() >= ROLL_BYTES_MIN && isWithin(log.view(), active.baseOffset(), log.view().endOffset())) {
+            if (active.sizeInBytes() >= ROLL_BYTES_MIN
+                    && isWithin(log.view(), active.baseOffset(), log.view().endOffset())) {
                 log.rollIfActive(active.baseOffset());
             }
         });

@@ -1,6 +1,5 @@
 package io.kagami.broker.partition;
 
-import org.apache.kafka.common.errors.InvalidRequestException;
 import io.kagami.broker.metadata.core.Mirroring;
 import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.metadata.core.PartitionId;
@@ -45,6 +44,7 @@ import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.KafkaStorageException;
 import org.apache.kafka.common.errors.OffsetOutOfRangeException;
 import org.apache.kafka.common.errors.PolicyViolationException;
@@ -478,6 +478,7 @@ final class LocalPartition implements Replica {
     }
 
     /** Completes on the loop when all that was appended so far is on disk; the loop does not wait for it. */
+    @SuppressWarnings("ReferenceEquality") // a reopened log is another object
     CompletableFuture<Void> flushed() {
         CompletableFuture<Void> done = new CompletableFuture<>();
         PartitionLog forced = log;
@@ -581,7 +582,8 @@ final class LocalPartition implements Replica {
     public CompletionStage<Position> appendKept(long expectedEndOffset, ByteBuffer batches, long removedOffset) {
         return change(() -> {
                     refuseUnlessLeader();
-                    if (log.view().endOffset() != expectedEndOffset || BatchHeader.maxLeaderEpoch(batches) > leaderEpoch) {
+                    if (log.view().endOffset() != expectedEndOffset
+                            || BatchHeader.maxLeaderEpoch(batches) > leaderEpoch) {
                         throw new InvalidRequestException(this + " no longer ends at offset " + expectedEndOffset);
                     }
                     space.restore(this, log, batches, removedOffset);
@@ -896,6 +898,7 @@ final class LocalPartition implements Replica {
     }
 
     /** Whether what the log says and what is told here are two things: it failed while nobody used it, or it may be back. */
+    @SuppressWarnings("ReferenceEquality") // a reopened log is another object
     boolean outOfStep(PartitionLog found) {
         PartitionLog current = log;
         return offline ? found != null && (found != current || !found.offline()) : current.offline();

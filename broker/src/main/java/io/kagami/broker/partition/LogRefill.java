@@ -86,9 +86,10 @@ public final class LogRefill {
     private static boolean refillsTransactions(ClusterImage image) {
         TopicImage topic = image.topics().get(Topic.TRANSACTION_STATE_TOPIC_NAME);
         return topic != null
-                && IntStream.range(0, topic.partitions()).anyMatch(number -> image.bucket()
-                        .head(new PartitionId(topic.id(), number))
-                        .refillDue());
+                && IntStream.range(0, topic.partitions())
+                        .anyMatch(number -> image.bucket()
+                                .head(new PartitionId(topic.id(), number))
+                                .refillDue());
     }
 
     public PartitionId id() {

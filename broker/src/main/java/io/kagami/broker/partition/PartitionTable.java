@@ -1,10 +1,10 @@
 package io.kagami.broker.partition;
 
-import io.kagami.broker.metadata.core.KeptLogs;
 import io.kagami.broker.metadata.core.Brokers;
 import io.kagami.broker.metadata.core.BucketHead;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.ClusterState;
+import io.kagami.broker.metadata.core.KeptLogs;
 import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.PartitionImage;
@@ -275,7 +275,10 @@ public final class PartitionTable implements Partitions {
                         && !byName.containsKey(name)
                         && directory.get(name).isEmpty()) {
                     wanted.add(new NewLog(
-                            name, Uuids.toJava(topic.id()), settingsOf(topic).log(), originOf(topic).map(LocalPartition::logName)));
+                            name,
+                            Uuids.toJava(topic.id()),
+                            settingsOf(topic).log(),
+                            originOf(topic).map(LocalPartition::logName)));
                 }
             }
         }
@@ -286,7 +289,9 @@ public final class PartitionTable implements Partitions {
 
     /** This node's replica of the partition from which a kept range comes. */
     private Optional<LocalPartition> originOf(TopicImage topic) {
-        return KeptLogs.rangeOf(topic).map(range -> byId.get(new Key(range.origin().topicId(), range.origin().partition())));
+        return KeptLogs.rangeOf(topic)
+                .map(range -> byId.get(
+                        new Key(range.origin().topicId(), range.origin().partition())));
     }
 
     /** A truncation or an election raises the origin's leader epoch, after which its replicas may have other batches at these offsets. */
@@ -298,7 +303,12 @@ public final class PartitionTable implements Partitions {
                         && image.partition(origin.id())
                                 .filter(now -> now.leaderEpoch() == seed.leaderEpoch() && now.settled(node.id()))
                                 .isPresent())
-                .ifPresent(origin -> new KeptSeeding(created, origin, KeptLogs.rangeOf(topic).orElseThrow().logFromOffset(), seed).begin());
+                .ifPresent(origin -> new KeptSeeding(
+                                created,
+                                origin,
+                                KeptLogs.rangeOf(topic).orElseThrow().logFromOffset(),
+                                seed)
+                        .begin());
     }
 
     private Settings settingsOf(TopicImage topic) {
@@ -364,9 +374,9 @@ public final class PartitionTable implements Partitions {
                     LocalPartition created = open(topic, number, loop, parsed, starting);
                     copies.ifPresent(all -> all.follow(created.id(), created.log(), assignment));
                     if (!starting) {
- seed(created, topic, after);
- }
- created.follow(topic, minIsr, rules);
+                        seed(created, topic, after);
+                    }
+                    created.follow(topic, minIsr, rules);
                     place(created);
                     made.put(new LogName(topic.name(), number), created);
                 }));

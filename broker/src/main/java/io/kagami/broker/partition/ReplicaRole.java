@@ -60,7 +60,7 @@ public final class ReplicaRole {
     private volatile BackupSource.Term term = new BackupSource.Term(0, 0);
     private volatile int tenure = Partition.NOT_LEADER;
     private volatile boolean withheld;
- private volatile boolean seeding;
+    private volatile boolean seeding;
     /** Null with one replica. */
     private volatile Watermarks watermarks;
 
@@ -369,7 +369,8 @@ public final class ReplicaRole {
     }
 
     public synchronized Optional<IsrChange> isrChange(Brokers brokers, long startOffset, long lagMaxMs) {
-        return state == null || isWithheld() ? Optional.empty()
+        return state == null || isWithheld()
+                ? Optional.empty()
                 : state.isrChange(brokers, startOffset, node.nowMs().getAsLong(), lagMaxMs);
     }
 

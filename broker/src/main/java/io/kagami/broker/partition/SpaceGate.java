@@ -87,9 +87,12 @@ final class SpaceGate {
 
     /** As {@link #produce}, for handed-over batches, which keep their offsets. */
     void restore(Replica replica, PartitionLog log, ByteBuffer batches, long removedOffset) {
-        Appended appended = lead(replica, log, batches.remaining(), () -> log.appendReplicated(
-                        replica.leaderEpoch(), batches, removedOffset)
-                .orElseThrow());
+        Appended appended = lead(
+                replica,
+                log,
+                batches.remaining(),
+                () -> log.appendReplicated(replica.leaderEpoch(), batches, removedOffset)
+                        .orElseThrow());
         countUntilReplicated(replica, appended);
     }
 

@@ -1,6 +1,5 @@
 package io.kagami.broker.server;
 
-import io.kagami.broker.mirror.kept.NodeKeptRanges;
 import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.ConfigFault;
 import io.kagami.broker.admin.DeleteRecordsHandler;
@@ -28,14 +27,12 @@ import io.kagami.broker.mirror.BrokerMirrors;
 import io.kagami.broker.mirror.api.CommandTable;
 import io.kagami.broker.mirror.api.HungDiskHandler;
 import io.kagami.broker.mirror.api.VersionHandler;
+import io.kagami.broker.mirror.kept.NodeKeptRanges;
+import io.kagami.broker.mirror.kept.OffloadedRanges;
 import io.kagami.broker.mirror.ports.ClusterMembership;
 import io.kagami.broker.mirror.ports.ClusterMetadataPort;
 import io.kagami.broker.mirror.ports.MirrorAclsPort;
 import io.kagami.broker.mirror.ports.QuotasPort;
-
-import io.kagami.broker.mirror.kept.OffloadedRanges;
-
-
 import io.kagami.broker.mirror.shard.ShardContext;
 import io.kagami.broker.mirror.undo.BucketPoints;
 import io.kagami.broker.monitoring.metrics.Reachability;
@@ -233,15 +230,15 @@ public final class RequestHandlers {
                 .map(reads -> started.add(
                         "offloaded ranges", new OffloadedRanges(reads.store(), cluster::image, storage.logs())));
         NodeKeptRanges kept = started.add("kept ranges", new NodeKeptRanges(shards, storage.logs(), offloaded));
-BrokerMirrors mirrors = started.add(
+        BrokerMirrors mirrors = started.add(
                 "mirrors",
                 BrokerMirrors.start(
                         shards,
                         metadata,
                         groups.local(),
                         nodes,
- kept,
- started.add(
+                        kept,
+                        started.add(
                                 "backup points",
                                 new BucketPoints(cluster, storage.reads().map(BucketReads::store))),
                         options.mirrorOptions(credentials),
@@ -354,10 +351,10 @@ BrokerMirrors mirrors = started.add(
     }
 
     private Handler apiVersions() {
-        Handler versions =
-                new ApiVersionsHandler(() -> cluster.image().clusterId(), config.nodeId(), () -> cluster.image()
-                        .brokers()
-                        .supports(Feature.FORMAT_8));
+        Handler versions = new ApiVersionsHandler(
+                () -> cluster.image().clusterId(),
+                config.nodeId(),
+                () -> cluster.image().brokers().supports(Feature.FORMAT_8));
         return (request, session) -> versions.handle(request, session)
                 .thenApply(response -> node.network().recognizePeer(request, session, response));
     }

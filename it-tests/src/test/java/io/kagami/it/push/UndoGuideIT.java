@@ -19,7 +19,6 @@ import io.kagami.protocol.MirrorMessages.ListKeptRecordsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.status.KeptItem;
-import io.kagami.protocol.status.StatusCode;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -296,7 +295,6 @@ class UndoGuideIT {
         List<VisibleRecord> newer = topic.recreate();
         Topic purged = new Topic(PROD, "unsaved");
         List<VisibleRecord> deleted = purged.mirror(CONFIGS, KEYS);
-        Instant before = awaitPoint();
         purged.deleteRecords();
         int coordinator = nodes.leader(STATE_TOPIC, 0);
         for (Topic each : List.of(topic, purged)) {
@@ -311,13 +309,7 @@ class UndoGuideIT {
         topic.assertUndone(topic.assertAppended(kafka.bootstrap(), records, newer), CONFIGS);
         heal();
 
-        // A salvage file was on the lost disk, so only the backup has those records.
-        try (Operator operator = new Operator(nodes.node(1).bootstrap())) {
-            assertThat(operator.tell(PrivateApi.UNDO_MIRROR_TOPICS, PROD, purged.name()))
-                    .flatMap(Pushes::codes)
-                    .containsExactly(StatusCode.UNDO_FILE_UNAVAILABLE);
-        }
-        purged.goBack(before);
+        purged.undo();
         purged.assertUndone(deleted, CONFIGS);
     }
 
@@ -446,8 +438,9 @@ class UndoGuideIT {
         }
 
         void awaitKept() {
-            Eventually.within(SOON).pollInterval(Duration.ofSeconds(1)).untilAsserted(() -> assertThat(kept())
-                    .anyMatch(KeptItem::undoable));
+            Eventually.within(SOON)
+                    .pollInterval(Duration.ofSeconds(1))
+                    .untilAsserted(() -> assertThat(kept()).anyMatch(KeptItem::undoable));
         }
 
         void undo() {
@@ -496,9 +489,17 @@ class UndoGuideIT {
 
         void awaitReady() {
             Eventually.mirrored(SOON, kafka.bootstrap(), nodes.bootstrap(), List.of(name));
-            Eventually.within(SOON).pollInterval(Duration.ofSeconds(3)).untilAsserted(() -> Cli.kagami(
-                            "mirrors", "check", mirror, "--topics", name, "--bootstrap-server", nodes.bootstrap())
-                    .ok());
+            Eventually.within(SOON)
+                    .pollInterval(Duration.ofSeconds(3))
+                    .untilAsserted(() -> Cli.kagami(
+                                    "mirrors",
+                                    "check",
+                                    mirror,
+                                    "--topics",
+                                    name,
+                                    "--bootstrap-server",
+                                    nodes.bootstrap())
+                            .ok());
         }
 
         List<VisibleRecord> read(String bootstrap) {

@@ -56,8 +56,8 @@ public record Removal(Reason reason, Shape shape, long offset, long announcedEnd
         /** A mirror follows its source's log start offset. */
         SOURCE_DELETION(Scope.PARTITION, Hold.CUT_START, Hold.SOURCE_MISTAKE, Hold.RELAY, Hold.BACKUP_RECORDS),
         /** An operator has accepted the deletion of held records. */
- ACCEPTED(Scope.PARTITION, Hold.CUT_START, Hold.RELAY, Hold.BACKUP_RECORDS),
- /** A buffer drops what the target of its relay has confirmed, and the comparison has passed. */
+        ACCEPTED(Scope.PARTITION, Hold.CUT_START, Hold.RELAY, Hold.BACKUP_RECORDS),
+        /** A buffer drops what the target of its relay has confirmed, and the comparison has passed. */
         RELAYED(Scope.PARTITION, Hold.UNCOMMITTED),
         /** The source's log starts where this log cannot continue. */
         SOURCE_START(Scope.PARTITION),

@@ -1,8 +1,8 @@
 package io.kagami.log.segment;
 
-import io.kagami.log.disk.Checkpoint;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ProducerTable.Aborted;
+import io.kagami.log.disk.Checkpoint;
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.DiskAction;
 import io.kagami.log.disk.DiskFile;

@@ -1,7 +1,5 @@
 package io.kagami.mirror.kept;
 
-import java.util.stream.Stream;
-import java.util.Comparator;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -19,6 +17,7 @@ import io.kagami.protocol.status.KeptItem.Cause;
 import io.kagami.protocol.status.MirrorOperation.State;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +28,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Runs one accept operation. Its request has the IDs of the items that were confirmed, and it removes no others. An item that no longer exists counts as
@@ -64,9 +64,12 @@ final class AcceptCommand {
         this.operation = operation;
         this.expired = operation.request().selection().permits().contains(Permit.EXPIRED);
         operation.request().selection().topics().forEach(topic -> idsByTopic.put(topic, new ArrayList<>()));
-        operation.request().keptIds().forEach(id -> idsByTopic
-                .computeIfAbsent(Item.topicOf(id), topic -> new ArrayList<>())
-                .add(id));
+        operation
+                .request()
+                .keptIds()
+                .forEach(id -> idsByTopic
+                        .computeIfAbsent(Item.topicOf(id), topic -> new ArrayList<>())
+                        .add(id));
     }
 
     CompletableFuture<?> run() {
@@ -130,7 +133,8 @@ final class AcceptCommand {
     private CompletableFuture<TopicResult> accept(
             String topic, List<Item> present, Survey.Result found, Predicate<Item> due) {
         Set<String> ids = new TreeSet<>(idsByTopic.get(topic));
-        List<Item> items = Stream.concat(grown(ids, present, found), present.stream().filter(item -> ids.contains(item.id())))
+        List<Item> items = Stream.concat(
+                        grown(ids, present, found), present.stream().filter(item -> ids.contains(item.id())))
                 // Passing a retention gap can extend a range.
                 .sorted(Comparator.comparing(item -> !Item.isSaved(item.id())))
                 .toList();
@@ -168,7 +172,8 @@ final class AcceptCommand {
         return ids.stream()
                 .filter(id -> !expired && !unchanged.contains(id))
                 .flatMap(id -> found.saved().find(id).stream())
-                .filter(saved -> saved instanceof SavedItems.Range kept && !kept.range().purpose().isOwned())
+                .filter(saved -> saved instanceof SavedItems.Range kept
+                        && !kept.range().purpose().isOwned())
                 .map(SavedItems.Saved::item);
     }
 

@@ -1,6 +1,5 @@
 package io.kagami.mirror.kept;
 
-import io.kagami.mirror.ports.KeptRange;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -11,6 +10,7 @@ import io.kagami.mirror.kept.core.Inventory;
 import io.kagami.mirror.kept.core.Item;
 import io.kagami.mirror.kept.core.Rows;
 import io.kagami.mirror.ports.FailoverStore.Table;
+import io.kagami.mirror.ports.KeptRange;
 import io.kagami.protocol.status.KeptItem;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -121,7 +121,8 @@ final class ExpiryTimer {
         counting = rules.counting();
         countedAtMs = nowMs;
         long retentionMs = mirror.config().kept().retentionMs();
-        boolean periodic = nowMs - storedAtMs >= (retentionMs < 0 ? KeptRange.Purpose.PURGE_LIFETIME_MS_MAX : retentionMs) / WRITES_PER_RETENTION;
+        boolean periodic = nowMs - storedAtMs
+                >= (retentionMs < 0 ? KeptRange.Purpose.PURGE_LIFETIME_MS_MAX : retentionMs) / WRITES_PER_RETENTION;
         Map<String, Countdown> changes = new TreeMap<>();
         stored.keySet().stream().filter(id -> !countdowns.containsKey(id)).forEach(id -> changes.put(id, null));
         countdowns.forEach((id, countdown) -> {

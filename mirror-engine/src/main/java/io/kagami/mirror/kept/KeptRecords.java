@@ -1,6 +1,5 @@
 package io.kagami.mirror.kept;
 
-import java.util.function.Predicate;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Feature;
@@ -31,6 +30,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -123,12 +123,15 @@ public final class KeptRecords {
         timer = null;
         mirror.whenDone(
                 expiry.load()
-                        .thenCompose(loaded -> survey.run(latest == null ? SavedItems.Entries.NONE : latest.saved().entries()))
+                        .thenCompose(loaded -> survey.run(
+                                latest == null
+                                        ? SavedItems.Entries.NONE
+                                        : latest.saved().entries()))
                         .thenCompose(found -> expiry.advance(found.inventory()).thenApply(stored -> found)),
                 found -> {
                     publish(found);
                     expirePurges(found);
- expire(found.inventory());
+                    expire(found.inventory());
                     begin();
                 },
                 failure -> {
@@ -151,7 +154,8 @@ public final class KeptRecords {
 
     /** Ordinary purges are many, so they end without an operation or a ledger entry. On a full disk they make room for what is not mirrored yet. */
     private void expirePurges(Survey.Result found) {
-        Predicate<Item> due = mirror.saved().lacksSpace() ? expiry.scheduled(found.inventory()) : expiry.due(found.inventory());
+        Predicate<Item> due =
+                mirror.saved().lacksSpace() ? expiry.scheduled(found.inventory()) : expiry.due(found.inventory());
         List<Item> items = found.inventory().items().stream()
                 .filter(item -> item.cause() == KeptItem.Cause.PURGED && due.test(item))
                 .toList();
@@ -167,7 +171,7 @@ public final class KeptRecords {
     private void expire(Inventory inventory) {
         List<String> ids = inventory.items().stream()
                 .filter(item -> item.cause() != KeptItem.Cause.PURGED)
- .filter(expiry.due(inventory))
+                .filter(expiry.due(inventory))
                 .map(Item::id)
                 .limit(ITEMS_PER_EXPIRY)
                 .toList();
@@ -241,7 +245,9 @@ public final class KeptRecords {
         }
         recount(latest);
         List<Item> items = latest.inventory().items().stream()
-                .map(item -> Item.keptIdOf(item.id()).isPresent() ? item : item.with(counted.getOrDefault(item.id(), RecordCounts.bound(item, latest))))
+                .map(item -> Item.keptIdOf(item.id()).isPresent()
+                        ? item
+                        : item.with(counted.getOrDefault(item.id(), RecordCounts.bound(item, latest))))
                 .toList();
         return new MirrorHealth.Kept(
                 expiry.rows(latest.inventory(), items).stream()

@@ -1,7 +1,5 @@
 package io.kagami.mirror.kept;
 
-import io.kagami.mirror.ports.MirrorPartition;
-import java.util.LinkedHashMap;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.SourceLoss;
@@ -10,6 +8,7 @@ import io.kagami.mirror.kept.core.Amount;
 import io.kagami.mirror.kept.core.Item;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPartitions.Position;
+import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.sync.configs.ConfigSync;
 import io.kagami.mirror.sync.configs.core.DestinationConfigs;
@@ -21,6 +20,7 @@ import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.KeptItem.Cause;
 import io.kagami.protocol.status.StatusCode;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -105,22 +105,19 @@ record LogItems(MirrorContext mirror, ConfigSync configs) {
         boolean decreased = onSource != OnSource.NOTHING
                 && parts.stream().anyMatch(part -> hasError(part, StatusCode.SOURCE_OFFSET_DECREASED));
         Cause cause = recreated ? Cause.RECREATED : Cause.DELETED;
-        String obstacle =
-                switch (onSource) {
-                    case NOTHING, OTHER ->
-                        topic.isForwarded()
-                                ? "the topic forwards writes; end that with the forward command and --off"
-                                : topic.role().isPushed()
-                                        ? StatusCode.TOPIC_PUSHED
-                                                        .of(topic.role().pusher())
-                                                        .cause() + "; end that with the push command and --off"
-                                        : null;
-                    case SAME ->
-                        decreased
-                                ? null
-                                : "the source has the same topic again; resume mirroring with the recover command";
-                    case UNKNOWN -> SOURCE_SILENT;
-                };
+        String obstacle = switch (onSource) {
+            case NOTHING, OTHER ->
+                topic.isForwarded()
+                        ? "the topic forwards writes; end that with the forward command and --off"
+                        : topic.role().isPushed()
+                                ? StatusCode.TOPIC_PUSHED
+                                                .of(topic.role().pusher())
+                                                .cause() + "; end that with the push command and --off"
+                                : null;
+            case SAME ->
+                decreased ? null : "the source has the same topic again; resume mirroring with the recover command";
+            case UNKNOWN -> SOURCE_SILENT;
+        };
         return new Item(
                 Item.id(topic.name(), cause, topic.topicId(), topic.desiredIndex()),
                 topic.name(),
@@ -158,7 +155,10 @@ record LogItems(MirrorContext mirror, ConfigSync configs) {
         Map<MirrorPartition, Long> starts = new LinkedHashMap<>();
         parts.forEach(part -> starts.put(
                 part.id(),
-                part.log().map(log -> Math.min(log.endOffset(), Math.max(0, part.fetch().sourceStart()))).orElse(0L)));
+                part.log()
+                        .map(log -> Math.min(
+                                log.endOffset(), Math.max(0, part.fetch().sourceStart())))
+                        .orElse(0L)));
         return starts;
     }
 
@@ -169,7 +169,9 @@ record LogItems(MirrorContext mirror, ConfigSync configs) {
                 : sum(parts, part -> part.fetch().sourceStart());
         List<String> changes = configs.heldChanges(topic.name());
         return new Item(
- holdCause(topic) == Cause.RECORDS_HELD ? Item.revised(holdId(topic), sourceStarts(parts).values()) : holdId(topic),
+                holdCause(topic) == Cause.RECORDS_HELD
+                        ? Item.revised(holdId(topic), sourceStarts(parts).values())
+                        : holdId(topic),
                 topic.name(),
                 topic.topicId(),
                 holdCause(topic),

@@ -56,9 +56,11 @@ record RecordCounts(MirrorContext mirror, SourceCluster source, PartitionLeaders
                                         mirror.flow().on(count(item, survey)),
                                         amount -> counted.put(item.id(), amount),
                                         failure -> {}));
-        return mirror.flow().within(TIMEOUT_MS, all, List.of()).thenApply(done -> items.stream()
-                .map(item -> item.with(counted.getOrDefault(item.id(), bound(item, survey))))
-                .toList());
+        return mirror.flow()
+                .within(TIMEOUT_MS, all, List.of())
+                .thenApply(done -> items.stream()
+                        .map(item -> item.with(counted.getOrDefault(item.id(), bound(item, survey))))
+                        .toList());
     }
 
     /** An accepted config can remove more than the source has deleted so far. */
@@ -117,9 +119,12 @@ record RecordCounts(MirrorContext mirror, SourceCluster source, PartitionLeaders
             return completedFuture(bound);
         }
         return mirror.flow()
-                .iterate(new Read(file.fromOffset(), 0, true, false), Read::ended, read -> mirror.saved()
-                        .read(file.node(), file.path(), read.offset())
-                        .thenApply(batches -> add(read, batches)))
+                .iterate(
+                        new Read(file.fromOffset(), 0, true, false),
+                        Read::ended,
+                        read -> mirror.saved()
+                                .read(file.node(), file.path(), read.offset())
+                                .thenApply(batches -> add(read, batches)))
                 .thenApply(read -> new Amount(read.records(), read.exact(), file.bytes()));
     }
 

@@ -1,14 +1,13 @@
 package io.kagami.mirror.kept;
 
-import io.kagami.mirror.ports.KeptRange;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.kept.core.Item;
 import io.kagami.mirror.loop.Halt;
+import io.kagami.mirror.ports.KeptRange;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
-import io.kagami.mirror.ports.SavedRanges;
 import io.kagami.mirror.sync.configs.core.SourcePolicy;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.ledger.LedgerEntry;
@@ -29,14 +28,15 @@ record Removals(MirrorContext mirror, int term, Survey survey, KeptRecords.Comma
     CompletableFuture<?> remove(Item item, LocalTopic topic, Survey.Result found) {
         requireFree(item.topic());
         if (Item.isSaved(item.id())) {
-            return mirror.flow().on(survey.files().remove(found.saved().find(item.id()).orElseThrow()));
+            return mirror.flow()
+                    .on(survey.files().remove(found.saved().find(item.id()).orElseThrow()));
         }
         requireUnchanged(mirror.cluster().topic(item.topic()).equals(Optional.ofNullable(topic)));
         return switch (item.cause()) {
             case DELETED -> deleteCopy(topic);
             case RECREATED -> deleteCopy(topic).thenCompose(deleted -> startAnew(topic.name()));
             case CONFIG_HELD -> applyConfigs(item, topic);
- case RECORDS_HELD -> deleteHeld(item, topic, found).thenCompose(deleted -> applyConfigs(item, topic));
+            case RECORDS_HELD -> deleteHeld(item, topic, found).thenCompose(deleted -> applyConfigs(item, topic));
             case HELD_AFTER_FAILOVER -> endHold(item, topic);
             case RETENTION_GAP -> passGap(topic, found);
             default -> throw new AssertionError(item);
@@ -79,7 +79,8 @@ record Removals(MirrorContext mirror, int term, Survey survey, KeptRecords.Comma
     private CompletableFuture<?> deleteHeld(Item item, LocalTopic topic, Survey.Result found) {
         requireUnchanged(survey.logs().holdId(topic).equals(item.key()));
         return mirror.cluster().supports(Feature.FORMAT_11)
-                ? survey.leaders().deleteAccepted(LogItems.sourceStarts(found.statuses().of(topic.name())))
+                ? survey.leaders()
+                        .deleteAccepted(LogItems.sourceStarts(found.statuses().of(topic.name())))
                 : CompletableFuture.completedFuture(null);
     }
 
@@ -127,7 +128,8 @@ record Removals(MirrorContext mirror, int term, Survey survey, KeptRecords.Comma
                 .thenCompose(acknowledged -> mirror.flow().on(survey.files().list(mirror.name())))
                 .thenCompose(listing -> mirror.flow()
                         .each(
-                                listing.ranges().filter(kept -> isOfHaltedLog(kept, topic, found))
+                                listing.ranges()
+                                        .filter(kept -> isOfHaltedLog(kept, topic, found))
                                         .toList(),
                                 1,
                                 survey.files()::remove));
@@ -140,13 +142,18 @@ record Removals(MirrorContext mirror, int term, Survey survey, KeptRecords.Comma
                 && !range.purpose().isOwned()
                 && range.origin().topicId().equals(topic.topicId())
                 && before.statuses().of(topic.name()).stream()
-                        .filter(part -> LogItems.isHalted(part) && part.id().partition() == range.origin().partition())
+                        .filter(part -> LogItems.isHalted(part)
+                                && part.id().partition() == range.origin().partition())
                         .flatMap(part -> part.log().stream())
-                        .anyMatch(log -> range.fromOffset() >= log.startOffset() && range.toOffset() <= log.endOffset());
+                        .anyMatch(
+                                log -> range.fromOffset() >= log.startOffset() && range.toOffset() <= log.endOffset());
     }
 
     private CompletableFuture<Void> acknowledge(LocalTopic topic, Predicate<LedgerEntry> which) {
-        return mirror.flow().on(mirror.ledger().acknowledge(mirror.name(), which.and(entry -> entry.topicId()
-                .equals(topic.topicId()))));
+        return mirror.flow()
+                .on(mirror.ledger()
+                        .acknowledge(
+                                mirror.name(),
+                                which.and(entry -> entry.topicId().equals(topic.topicId()))));
     }
 }

@@ -19,7 +19,6 @@ import io.kagami.protocol.status.KeptItem.Cause;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -64,7 +63,9 @@ record SavedItems(LocalCluster cluster, SavedRanges saved, LossLedger ledger) {
 
         /** The part that an earlier listing has shown, if the range has grown since. */
         Optional<Range> asOf(KeptId id) {
-            if (!id.range().equals(range.name()) || id.toOffset() <= range.fromOffset() || id.toOffset() > range.toOffset()) {
+            if (!id.range().equals(range.name())
+                    || id.toOffset() <= range.fromOffset()
+                    || id.toOffset() > range.toOffset()) {
                 return Optional.empty();
             }
             long offsets = id.toOffset() - range.fromOffset();
@@ -76,14 +77,19 @@ record SavedItems(LocalCluster cluster, SavedRanges saved, LossLedger ledger) {
                             ? new KeptRange.Tally(id.toOffset(), offsets, bytes)
                             : new KeptRange.Tally(range.fromOffset(), 0, bytes));
             return Optional.of(new Range(
-                    part, entries.stream().filter(each -> concerns(each.entry(), part)).toList(), superseded));
+                    part,
+                    entries.stream()
+                            .filter(each -> concerns(each.entry(), part))
+                            .toList(),
+                    superseded));
         }
     }
 
     record File(Located file, List<FileEntry> entries) implements Saved {
         @Override
         public Item item() {
-            Cause cause = FileRules.causeOf(entries.stream().map(each -> each.entry().kind()).toList());
+            Cause cause = FileRules.causeOf(
+                    entries.stream().map(each -> each.entry().kind()).toList());
             String id = Item.id(
                     file.topic(),
                     cause,
@@ -117,10 +123,14 @@ record SavedItems(LocalCluster cluster, SavedRanges saved, LossLedger ledger) {
     record Listing(Map<String, Saved> byId, List<Notice> gaps, Entries entries) {
         /** An ID whose range has grown finds the records that it named. */
         Optional<Saved> find(String id) {
-            return Optional.ofNullable(byId.get(id)).or(() -> Item.keptIdOf(id).flatMap(kept -> ranges()
-                    .filter(each -> each.range().origin().topic().equals(Item.topicOf(id)) && Item.hasCause(id, each.range().cause()))
-                    .flatMap(each -> each.asOf(kept).stream())
-                    .findAny()));
+            return Optional.ofNullable(byId.get(id))
+                    .or(() -> Item.keptIdOf(id)
+                            .flatMap(kept -> ranges().filter(each ->
+                                            each.range().origin().topic().equals(Item.topicOf(id))
+                                                    && Item.hasCause(
+                                                            id, each.range().cause()))
+                                    .flatMap(each -> each.asOf(kept).stream())
+                                    .findAny()));
         }
 
         Stream<Range> ranges() {
@@ -146,8 +156,10 @@ record SavedItems(LocalCluster cluster, SavedRanges saved, LossLedger ledger) {
 
     CompletionStage<Listing> list(String mirror, Entries previous) {
         return saved.list()
-                .thenCompose(found -> entries(found.ranges(), previous).thenApply(entries -> join(mirror, found, entries)))
-                .exceptionally(failure -> withoutFiles(mirror, "the salvage files cannot be listed: " + Texts.reason(failure)));
+                .thenCompose(
+                        found -> entries(found.ranges(), previous).thenApply(entries -> join(mirror, found, entries)))
+                .exceptionally(failure ->
+                        withoutFiles(mirror, "the salvage files cannot be listed: " + Texts.reason(failure)));
     }
 
     Listing withoutFiles(String mirror, String reason) {
@@ -160,7 +172,8 @@ record SavedItems(LocalCluster cluster, SavedRanges saved, LossLedger ledger) {
         Set<Object> subjects = Stream.concat(
                         files.stream(),
                         saved.kept().stream()
-                                .filter(range -> range.cause() != Cause.PURGED && !range.purpose().isOwned())
+                                .filter(range -> range.cause() != Cause.PURGED
+                                        && !range.purpose().isOwned())
                                 .map(KeptRange::id))
                 .collect(Collectors.toSet());
         long repeats = subjects.equals(previous.subjects()) ? previous.repeats() + 1 : 0;
@@ -171,12 +184,16 @@ record SavedItems(LocalCluster cluster, SavedRanges saved, LossLedger ledger) {
 
     private Listing join(String mirror, SavedRanges.Inventory found, Entries entries) {
         Map<List<?>, List<FileEntry>> byFile = entries.all().stream()
-                .collect(Collectors.groupingBy(each -> List.of(each.entry().salvaged().broker(), each.entry().salvaged().path())));
+                .collect(Collectors.groupingBy(each -> List.of(
+                        each.entry().salvaged().broker(),
+                        each.entry().salvaged().path())));
         Set<String> mirrors = cluster.mirrorNames();
         Map<String, Saved> items = new TreeMap<>();
         for (Located located : found.ranges()) {
-            List<FileEntry> own = Optional.ofNullable(byFile.remove(List.of(located.node(), located.path()))).orElse(List.of());
-            if (owner(own.stream().map(each -> each.entry().mirror()), located.topic(), mirrors).equals(mirror)) {
+            List<FileEntry> own = Optional.ofNullable(byFile.remove(List.of(located.node(), located.path())))
+                    .orElse(List.of());
+            if (owner(own.stream().map(each -> each.entry().mirror()), located.topic(), mirrors)
+                    .equals(mirror)) {
                 File file = new File(located, own);
                 items.put(file.item().id(), file);
             }
@@ -186,7 +203,8 @@ record SavedItems(LocalCluster cluster, SavedRanges saved, LossLedger ledger) {
         return new Listing(
                 items,
                 found.silentNodes().stream()
-                        .map(node -> StatusCode.KEPT_INCOMPLETE.of("node " + node + " has not listed its salvage files"))
+                        .map(node ->
+                                StatusCode.KEPT_INCOMPLETE.of("node " + node + " has not listed its salvage files"))
                         .toList(),
                 entries);
     }
@@ -194,16 +212,23 @@ record SavedItems(LocalCluster cluster, SavedRanges saved, LossLedger ledger) {
     /** The range of an undo's rewrite is left out, because the topic's own item stands for those records. */
     private List<Range> ranges(String mirror, Set<String> mirrors, List<FileEntry> entries) {
         Map<List<?>, List<FileEntry>> byPartition = entries.stream()
-                .collect(Collectors.groupingBy(each -> List.of(each.entry().topicId(), each.entry().partition())));
+                .collect(Collectors.groupingBy(
+                        each -> List.of(each.entry().topicId(), each.entry().partition())));
         List<Range> ranges = new ArrayList<>();
         for (KeptRange range : saved.kept()) {
             if (range.cause() != Cause.UNDOING
-                    && owner(Stream.of(range.origin().mirror()), range.origin().topic(), mirrors).equals(mirror)) {
-                List<FileEntry> own = byPartition
-                        .getOrDefault(List.of(range.origin().topicId(), range.origin().partition()), List.of())
-                        .stream()
-                        .filter(each -> concerns(each.entry(), range))
-                        .toList();
+                    && owner(Stream.of(range.origin().mirror()), range.origin().topic(), mirrors)
+                            .equals(mirror)) {
+                List<FileEntry> own =
+                        byPartition
+                                .getOrDefault(
+                                        List.of(
+                                                range.origin().topicId(),
+                                                range.origin().partition()),
+                                        List.of())
+                                .stream()
+                                .filter(each -> concerns(each.entry(), range))
+                                .toList();
                 ranges.add(new Range(range, own, isSuperseded(range)));
             }
         }
@@ -213,7 +238,8 @@ record SavedItems(LocalCluster cluster, SavedRanges saved, LossLedger ledger) {
     private boolean isSuperseded(KeptRange range) {
         return range.purpose().bytesMax() >= 0
                 && saved.keptOf(range.origin()).stream()
-                                .filter(other -> other.cause() == Cause.PURGED && other.fromOffset() >= range.toOffset())
+                                .filter(other ->
+                                        other.cause() == Cause.PURGED && other.fromOffset() >= range.toOffset())
                                 .mapToLong(other -> other.tally().bytes())
                                 .sum()
                         > range.purpose().bytesMax();
@@ -223,7 +249,9 @@ record SavedItems(LocalCluster cluster, SavedRanges saved, LossLedger ledger) {
     private static boolean concerns(LedgerEntry entry, KeptRange range) {
         return entry.salvaged()
                 .keptId()
-                .map(id -> id.range().equals(range.name()) && range.fromOffset() < id.toOffset() && id.toOffset() <= range.toOffset())
+                .map(id -> id.range().equals(range.name())
+                        && range.fromOffset() < id.toOffset()
+                        && id.toOffset() <= range.toOffset())
                 .orElseGet(() -> {
                     boolean gap = entry.kind() == LedgerEntry.Kind.RETENTION_GAP;
                     return gap
@@ -246,7 +274,8 @@ record SavedItems(LocalCluster cluster, SavedRanges saved, LossLedger ledger) {
         CompletionStage<?> done = completedFuture(null);
         for (FileEntry each : item.entries()) {
             if (!each.acknowledged()) {
-                done = done.thenCompose(previous -> ledger.acknowledge(each.entry().mirror(), List.of(each.id())));
+                done = done.thenCompose(
+                        previous -> ledger.acknowledge(each.entry().mirror(), List.of(each.id())));
             }
         }
         return done.thenCompose(acknowledged -> item instanceof File file

@@ -1,10 +1,10 @@
 package io.kagami.mirror.kept;
 
-import io.kagami.mirror.core.Phase;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.role.TopicRole;
 import io.kagami.mirror.kept.LogItems.OnSource;
 import io.kagami.mirror.kept.core.Inventory;
@@ -44,14 +44,10 @@ record Survey(
     private static final long FILES_TIMEOUT_MS = 15_000;
 
     /**
-     
+     *
      * @param unreported the topics whose leaders have not reported all partitions
      */
-    record Result(
-            Inventory inventory,
-            SavedItems.Listing saved,
- StatusSnapshot statuses,
- List<String> unreported) {
+    record Result(Inventory inventory, SavedItems.Listing saved, StatusSnapshot statuses, List<String> unreported) {
         /** Why the items of the selected topics may be incomplete. */
         List<Notice> gaps(Predicate<String> selected) {
             List<Notice> gaps = new ArrayList<>(saved.gaps());
@@ -181,7 +177,8 @@ record Survey(
         return saved instanceof SavedItems.Range kept
                 && kept.range().purpose().isOwned()
                 && statuses.of(kept.range().origin().topic()).stream()
-                        .noneMatch(part -> part.phase() == Phase.FAILED && part.state().retryAttempt() < 0);
+                        .noneMatch(part ->
+                                part.phase() == Phase.FAILED && part.state().retryAttempt() < 0);
     }
 
     /** An item expires only while its topic is plainly mirrored, or gone. */

@@ -16,7 +16,6 @@ import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.platform.Tasks;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

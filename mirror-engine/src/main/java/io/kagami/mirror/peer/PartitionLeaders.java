@@ -228,12 +228,13 @@ public final class PartitionLeaders {
         long deadlineMs = mirror.executor().elapsedMs() + LEADER_CHANGE_MS;
         Predicate<PartitionStatus> waits = part ->
                 part.isUnknown() ? mirror.leadership().leader(part.id()) != Leadership.NONE : pending.test(part);
-        return statuses(topics).thenCompose(first -> mirror.flow()
-                .iterate(
-                        first,
-                        last -> mirror.executor().elapsedMs() >= deadlineMs
-                                || last.all().noneMatch(waits),
-                        last -> mirror.flow().delay(Flow.RETRY_MS).thenCompose(due -> statuses(topics))));
+        return statuses(topics)
+                .thenCompose(first -> mirror.flow()
+                        .iterate(
+                                first,
+                                last -> mirror.executor().elapsedMs() >= deadlineMs
+                                        || last.all().noneMatch(waits),
+                                last -> mirror.flow().delay(Flow.RETRY_MS).thenCompose(due -> statuses(topics))));
     }
 
     /** Also gets the notes of brokers that lead none of the partitions: they must be able to connect before they are elected. */
@@ -344,8 +345,12 @@ public final class PartitionLeaders {
 
     /** By node, how far its wall clock is ahead of this node's, rounded down. It omits the brokers that do not respond. */
     public CompletableFuture<Map<Integer, Long>> clocksAhead() {
-        return call(List.of(), mirror.leadership().otherBrokers(), STATUS_TIMEOUT_MS, (peer, led) -> peer.clockMs()
-                        .thenApply(peerMs -> peerMs - mirror.executor().nowMs()))
+        return call(
+                        List.of(),
+                        mirror.leadership().otherBrokers(),
+                        STATUS_TIMEOUT_MS,
+                        (peer, led) -> peer.clockMs()
+                                .thenApply(peerMs -> peerMs - mirror.executor().nowMs()))
                 .thenApply(responses -> responses.stream()
                         .filter(response -> response.failure() == null)
                         .collect(Collectors.toMap(Response::node, Response::value)));
@@ -446,7 +451,9 @@ public final class PartitionLeaders {
         return call(
                         List.copyOf(endOffsets.keySet()),
                         WORK_TIMEOUT_MS,
-                        (peer, led) -> peer.deleteAccepted(led.stream().collect(Collectors.toMap(id -> id, endOffsets::get))).thenApply(done -> true))
+                        (peer, led) -> peer.deleteAccepted(
+                                        led.stream().collect(Collectors.toMap(id -> id, endOffsets::get)))
+                                .thenApply(done -> true))
                 .thenCompose(PartitionLeaders::values);
     }
 

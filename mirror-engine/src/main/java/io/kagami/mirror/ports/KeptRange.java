@@ -1,9 +1,9 @@
 package io.kagami.mirror.ports;
 
-import java.time.Duration;
 import io.kagami.protocol.records.KeptId;
 import io.kagami.protocol.records.PinnedRange;
 import io.kagami.protocol.status.KeptItem.Cause;
+import java.time.Duration;
 import java.util.Optional;
 
 /**
@@ -23,9 +23,9 @@ public record KeptRange(
         long begunAtMs,
         long fromOffset,
         long toOffset,
- boolean shortened,
- Optional<PinnedRange> pinned,
- Tally tally) {
+        boolean shortened,
+        Optional<PinnedRange> pinned,
+        Tally tally) {
     /**
      * @param owner the ID of the push or the undo's stop that still needs the range, and ends it; otherwise 0, or -1 for a {@link #DUPLICATE}
      * @param lifetimeMs for how long after its last growth it is kept; -1 until it is accepted
@@ -34,7 +34,7 @@ public record KeptRange(
     public record Purpose(Cause cause, long owner, long lifetimeMs, long bytesMax) {
         public static final long PURGE_LIFETIME_MS_MAX = Duration.ofDays(7).toMillis();
 
- /** A second copy of a tail, none of whose records may be produced. */
+        /** A second copy of a tail, none of whose records may be produced. */
         public static final Purpose DUPLICATE = ownedBy(Cause.TAIL, -1);
 
         public boolean isOwned() {

@@ -63,10 +63,7 @@ public interface LocalPartitions {
     /** Empty while the partition does not exist here, or its log takes no writes: wait and ask again. */
     Optional<Position> position(MirrorPartition partition);
 
-    /** Whether a disk of the cluster is full. */
-
-
- /** How long the thread that writes this log has been blocked in one task, normally by its disk; 0 if it is idle. */
+    /** How long the thread that writes this log has been blocked in one task, normally by its disk; 0 if it is idle. */
     long blockedMs(MirrorPartition partition);
 
     /** Completes after the writes that are queued for the log now; empty if there are none. */
@@ -167,14 +164,16 @@ public interface LocalPartitions {
     CompletionStage<StopMarks> stopMarks(MirrorPartition partition, long mirroredEnd);
 
     /** Puts the batches of [from, to) into a {@link KeptRange}; empty when there are none. It can be repeated, and completes on any thread. */
-    CompletionStage<Optional<Salvaged>> salvage(MirrorPartition partition, KeptRange.Purpose purpose, long from, long to);
+    CompletionStage<Optional<Salvaged>> salvage(
+            MirrorPartition partition, KeptRange.Purpose purpose, long from, long to);
 
     /**
      * As {@link #salvage}, for batches that only the other cluster has.
      *
      * @param duplicate whether they were kept before
      */
-    CompletionStage<Salvaged> keepTail(MirrorPartition partition, boolean duplicate, long from, long to, ByteBuffer batches);
+    CompletionStage<Salvaged> keepTail(
+            MirrorPartition partition, boolean duplicate, long from, long to, ByteBuffer batches);
 
     /**
      * Keeps a batch that was received and is not fit to be appended in a file on this node; the log stays as it is. Asked again with the same bytes

@@ -1,8 +1,8 @@
 package io.kagami.mirror.ports;
 
-import io.kagami.protocol.status.KeptItem.Cause;
 import io.kagami.protocol.ledger.Salvaged;
 import io.kagami.protocol.records.KeptId;
+import io.kagami.protocol.status.KeptItem.Cause;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -28,9 +28,9 @@ public interface SavedRanges {
     CompletionStage<Void> end(KeptId id);
 
     /** Whether a disk of the cluster is full. */
- boolean lacksSpace();
+    boolean lacksSpace();
 
- /** Keeps the whole range for another cause. */
+    /** Keeps the whole range for another cause. */
     CompletionStage<Void> relabel(KeptId id, Cause cause);
 
     /**

@@ -168,8 +168,10 @@ public final class RunningMirrors implements MirrorEngine, Coordinators {
             budget.rate(now.bytesPerSecond());
         }
         options = now;
-        mirrors.values().forEach(entry -> entry.loop().post(() -> entry.mirror()
-                .configure(now, config -> client(entry.spec().name(), config))));
+        mirrors.values()
+                .forEach(entry -> entry.loop()
+                        .post(() -> entry.mirror()
+                                .configure(now, config -> client(entry.spec().name(), config))));
     }
 
     private static boolean sameMirror(MirrorSpec before, MirrorSpec after) {

@@ -180,6 +180,7 @@ public final class SourceCluster {
     }
 
     /** Requests the named topics, or all for null. It succeeds only after the cluster id is pinned and verified. */
+    @SuppressWarnings("ReferenceEquality") // a changed config replaces the client
     public CompletableFuture<ClusterMetadata> metadata(Collection<String> names) {
         ClusterClient used = client;
         return Stages.branch(
@@ -295,6 +296,7 @@ public final class SourceCluster {
     }
 
     /** Records whether a connection to the broker could be made. */
+    @SuppressWarnings("ReferenceEquality") // a changed config replaces the client
     private <T> CompletableFuture<T> onBroker(int node, CompletionStage<T> stage) {
         ClusterClient used = client;
         return mirror.flow().on(stage).whenComplete((value, failure) -> {

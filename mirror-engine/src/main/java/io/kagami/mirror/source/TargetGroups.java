@@ -70,19 +70,21 @@ public final class TargetGroups {
 
     /** Whether the target could take the offsets of a share group, or those of any other type, under this group ID. True if it does not tell. */
     public CompletableFuture<Boolean> accepts(String group, boolean share) {
-        return onCoordinator(group, coordinator -> GroupCalls.describe(coordinator, List.of(group))
-                        .thenCompose(results -> {
-                            Result<GroupDescription> found = results.get(group);
-                            if (!found.ok() || found.value().exists() || !share) {
-                                return completedFuture(
-                                        !found.ok() || found.value().share() == share);
-                            }
-                            return GroupCalls.describeShare(List.of(group))
-                                    .sendTo(coordinator)
-                                    .handle((again, failure) -> failure == null
-                                            ? again.get(group).error() != Errors.UNSUPPORTED_VERSION
-                                            : !(Causes.of(failure) instanceof UnsupportedApi));
-                        }))
+        return onCoordinator(
+                        group,
+                        coordinator -> GroupCalls.describe(coordinator, List.of(group))
+                                .thenCompose(results -> {
+                                    Result<GroupDescription> found = results.get(group);
+                                    if (!found.ok() || found.value().exists() || !share) {
+                                        return completedFuture(
+                                                !found.ok() || found.value().share() == share);
+                                    }
+                                    return GroupCalls.describeShare(List.of(group))
+                                            .sendTo(coordinator)
+                                            .handle((again, failure) -> failure == null
+                                                    ? again.get(group).error() != Errors.UNSUPPORTED_VERSION
+                                                    : !(Causes.of(failure) instanceof UnsupportedApi));
+                                }))
                 .exceptionallyCompose(failure -> isRefusal(Causes.of(failure))
                         ? completedFuture(true)
                         : CompletableFuture.failedFuture(failure));

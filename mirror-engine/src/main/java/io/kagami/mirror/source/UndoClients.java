@@ -59,6 +59,7 @@ final class UndoClients {
         return client;
     }
 
+    @SuppressWarnings("ReferenceEquality") // a changed config replaces the client
     private void closeWhenUnused(Map<String, String> credentials, ClusterClient client) {
         mirror.executor().after(IDLE_MS / 6, () -> {
             Entry open = clients.get(credentials);

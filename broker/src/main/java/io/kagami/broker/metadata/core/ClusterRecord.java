@@ -19,8 +19,8 @@ public sealed interface ClusterRecord
                 ConfigRecord,
                 MirrorRecord,
                 ForwardingSet,
- KeptRangesChanged,
- PushRecord,
+                KeptRangesChanged,
+                PushRecord,
                 SecurityChange,
                 ReplicationChange {
     /** The type of the layout that {@link #write} produces. */

@@ -32,10 +32,14 @@ public final class KeptLogs {
             TopicConfig.LOCAL_LOG_RETENTION_BYTES_CONFIG);
 
     private static final Map<String, String> NO_CLEANING = Map.of(
-            TopicConfig.CLEANUP_POLICY_CONFIG, TopicConfig.CLEANUP_POLICY_DELETE,
-            TopicConfig.RETENTION_MS_CONFIG, "-1",
-            TopicConfig.RETENTION_BYTES_CONFIG, "-1",
-            TopicConfig.SEGMENT_MS_CONFIG, Long.toString(Long.MAX_VALUE));
+            TopicConfig.CLEANUP_POLICY_CONFIG,
+            TopicConfig.CLEANUP_POLICY_DELETE,
+            TopicConfig.RETENTION_MS_CONFIG,
+            "-1",
+            TopicConfig.RETENTION_BYTES_CONFIG,
+            "-1",
+            TopicConfig.SEGMENT_MS_CONFIG,
+            Long.toString(Long.MAX_VALUE));
 
     /** Lets each replica of a new range take the batches below the offset from its own replica of the origin, while that has this leader epoch. */
     public record Seed(int leaderEpoch, long toOffset) {}
@@ -81,8 +85,8 @@ public final class KeptLogs {
         configs.keySet().retainAll(INHERITED);
         configs.putAll(NO_CLEANING);
         configs.putAll(change(range));
-        seed.ifPresent(each ->
-                configs.put(SEED, text(new ByteWriter().int32(each.leaderEpoch()).int64(each.toOffset()))));
+        seed.ifPresent(each -> configs.put(
+                SEED, text(new ByteWriter().int32(each.leaderEpoch()).int64(each.toOffset()))));
         return configs;
     }
 
@@ -98,14 +102,22 @@ public final class KeptLogs {
         MirrorPartition origin = range.origin();
         KeptRange.Purpose purpose = range.purpose();
         out.string(range.name());
-        out.string(origin.mirror()).string(origin.topic()).uuid(origin.topicId()).int32(origin.partition());
+        out.string(origin.mirror())
+                .string(origin.topic())
+                .uuid(origin.topicId())
+                .int32(origin.partition());
         out.string(purpose.cause().name()).int64(purpose.owner());
         out.int64(purpose.lifetimeMs()).int64(purpose.bytesMax());
-        out.int64(range.begunAtMs()).int64(range.fromOffset()).int64(range.toOffset()).int8(range.shortened() ? 1 : 0);
-        out.list(range.pinned().stream().toList(), pinned -> out.string(pinned.pin())
-                .int64(pinned.fromOffset())
-                .int64(pinned.toOffset())
-                .int64(pinned.sizeInBytes()));
+        out.int64(range.begunAtMs())
+                .int64(range.fromOffset())
+                .int64(range.toOffset())
+                .int8(range.shortened() ? 1 : 0);
+        out.list(
+                range.pinned().stream().toList(),
+                pinned -> out.string(pinned.pin())
+                        .int64(pinned.fromOffset())
+                        .int64(pinned.toOffset())
+                        .int64(pinned.sizeInBytes()));
         return out.int64(range.tally().countedOffset())
                 .int64(range.tally().records())
                 .int64(range.tally().bytes());
@@ -119,8 +131,8 @@ public final class KeptLogs {
                 in.int64(),
                 in.int64(),
                 in.int64(),
- in.int8() != 0,
- in.list(() -> new PinnedRange(in.string(), in.int64(), in.int64(), in.int64())).stream()
+                in.int8() != 0,
+                in.list(() -> new PinnedRange(in.string(), in.int64(), in.int64(), in.int64())).stream()
                         .findFirst(),
                 new KeptRange.Tally(in.int64(), in.int64(), in.int64()));
     }

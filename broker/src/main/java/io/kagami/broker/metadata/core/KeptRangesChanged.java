@@ -36,8 +36,10 @@ public record KeptRangesChanged(List<Replacement> replacements) implements Clust
 
     @Override
     public void write(ByteWriter out) {
-        out.list(replacements, each -> KeptLogs.write(out, each.expected())
-                .list(each.next().stream().toList(), next -> KeptLogs.write(out, next)));
+        out.list(
+                replacements,
+                each -> KeptLogs.write(out, each.expected())
+                        .list(each.next().stream().toList(), next -> KeptLogs.write(out, next)));
     }
 
     static KeptRangesChanged read(ByteReader in) {

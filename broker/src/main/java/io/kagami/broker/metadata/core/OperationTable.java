@@ -109,11 +109,15 @@ public record OperationTable(Map<String, List<StoredOperation>> byMirror) {
         if (operation.hasEnded()) {
             MirrorResponse result = status.result();
             out.int16(result.errorCode()).string(result.errorMessage());
-            out.list(result.topics(), each -> out.string(each.topic())
-                    .int16(each.errorCode())
-                    .string(each.errorMessage())
-                    .list(each.causes(), cause -> out.string(cause.code()).strings(cause.values()))
-                    .list(Stream.ofNullable(each.loss()).toList(), loss -> writeLoss(out, loss)));
+            out.list(
+                    result.topics(),
+                    each -> out.string(each.topic())
+                            .int16(each.errorCode())
+                            .string(each.errorMessage())
+                            .list(
+                                    each.causes(),
+                                    cause -> out.string(cause.code()).strings(cause.values()))
+                            .list(Stream.ofNullable(each.loss()).toList(), loss -> writeLoss(out, loss)));
             out.list(result.warnings(), out::string);
         } else {
             TopicRequest selection = operation.request().selection();

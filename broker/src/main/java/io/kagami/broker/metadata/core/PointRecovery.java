@@ -1,6 +1,5 @@
 package io.kagami.broker.metadata.core;
 
-import java.util.stream.IntStream;
 import io.kagami.broker.metadata.core.Incident.Affected;
 import io.kagami.broker.metadata.core.Incident.Kind;
 import io.kagami.log.core.ProducerIdRange;
@@ -13,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 
 /**
@@ -51,7 +51,10 @@ public record PointRecovery(
         Map<Uuid, TopicImage> moved = new LinkedHashMap<>();
         topics.forEach(topic -> moved.put(
                 topic.id(),
-                Freeze.withoutWritesToSource(topic).withPartitions(IntStream.range(0, topic.partitions()).mapToObj(number -> movedTo(node.id(), topic, number)).toList())));
+                Freeze.withoutWritesToSource(topic)
+                        .withPartitions(IntStream.range(0, topic.partitions())
+                                .mapToObj(number -> movedTo(node.id(), topic, number))
+                                .toList())));
         Incidents incidents = point.incidents()
                 .recovered(
                         index,
@@ -63,8 +66,7 @@ public record PointRecovery(
             List<Affected> affected = new ArrayList<>();
             lost.fromOffsets.forEach((id, offset) -> {
                 TopicImage topic = point.topic(id.topicId()).orElseThrow();
-                affected.add(Affected.of(
-                        topic, id.partition(), movedTo(node.id(), topic, id.partition()), offset));
+                affected.add(Affected.of(topic, id.partition(), movedTo(node.id(), topic, id.partition()), offset));
             });
             incidents = incidents.with(Kind.LOG_LOST, nowMs, lost.cause, affected);
         }
@@ -106,7 +108,7 @@ public record PointRecovery(
 
     /** The bucket's copy reflects the pending truncations already, and no stop must wait for the old holders of retained records. */
     private PartitionImage movedTo(int node, TopicImage topic, int number) {
- PartitionImage before = topic.partition(number);
+        PartitionImage before = topic.partition(number);
         Mirroring mirroring = before.mirroring();
         CopyBack copy = mirroring.copyBack();
         return PartitionImage.created(List.of(node), leaderEpoch(before))
@@ -121,7 +123,11 @@ public record PointRecovery(
                                         copy.pushId(),
                                         copy.original(),
                                         copy.pushed(),
- point.topicIndex().keptRangesOf(new PartitionId(topic.id(), number)).stream().anyMatch(range -> range.purpose().owner() == copy.pushId()) ? List.of(node) : List.of(),
+                                        point.topicIndex().keptRangesOf(new PartitionId(topic.id(), number)).stream()
+                                                        .anyMatch(range ->
+                                                                range.purpose().owner() == copy.pushId())
+                                                ? List.of(node)
+                                                : List.of(),
                                         copy.stopId(),
                                         copy.restoredOffset())));
     }

@@ -1,7 +1,7 @@
 package io.kagami.broker.metadata.core;
 
-import java.util.Collection;
 import io.kagami.mirror.ports.KeptRange;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -61,12 +61,14 @@ public final class TopicIndex {
     }
 
     public boolean hasKeptRanges() {
- return !kept.isEmpty();
- }
+        return !kept.isEmpty();
+    }
 
- /** All kept ranges, including the empty ones. */
+    /** All kept ranges, including the empty ones. */
     public List<KeptRange> keptRanges() {
-        return kept.values().stream().flatMap(ranges -> ranges.values().stream()).toList();
+        return kept.values().stream()
+                .flatMap(ranges -> ranges.values().stream())
+                .toList();
     }
 
     public Collection<KeptRange> keptRangesOf(PartitionId origin) {
@@ -78,7 +80,8 @@ public final class TopicIndex {
         if (range == null) {
             return kept;
         }
-        PartitionId origin = new PartitionId(range.origin().topicId(), range.origin().partition());
+        PartitionId origin =
+                new PartitionId(range.origin().topicId(), range.origin().partition());
         ChunkedMap<String, KeptRange> earlier = kept.getOrDefault(origin, ChunkedMap.empty());
         ChunkedMap<String, KeptRange> ranges =
                 after == null ? earlier.without(range.name()) : earlier.with(range.name(), range);
@@ -93,7 +96,7 @@ public final class TopicIndex {
         next.byMirror = byMirrorAfter(before, after);
         next.formerSources = counted(counted(formerSources, before, -1), after, 1);
         next.kept = keptAfter(before, after);
- next.partitions = partitions - old.size() + now.size();
+        next.partitions = partitions - old.size() + now.size();
         next.replicas = replicas;
         next.preferred = preferred;
         for (int i = 0; i < Math.max(old.size(), now.size()); i++) {

@@ -1,9 +1,9 @@
 package io.kagami.broker.mirror.kept;
 
-import io.kagami.log.core.BatchHeader;
 import io.kagami.log.LogReader;
 import io.kagami.log.LogView;
 import io.kagami.log.NotLocalException;
+import io.kagami.log.core.BatchHeader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;

@@ -1,27 +1,27 @@
 package io.kagami.broker.mirror.kept;
 
-import io.kagami.broker.partition.Partitions;
-import io.kagami.broker.mirror.shard.ShardContext;
-import java.util.Optional;
-import io.kagami.protocol.status.KeptItem.Cause;
-import io.kagami.protocol.ledger.Salvaged;
-import io.kagami.protocol.records.KeptId;
-import io.kagami.mirror.ports.MirrorPartition;
-import io.kagami.mirror.ports.KeptRange;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.core.Brokers;
+import io.kagami.broker.mirror.shard.ShardContext;
 import io.kagami.broker.network.rpc.NodeCalls;
+import io.kagami.broker.partition.Partitions;
 import io.kagami.log.LogName;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.ports.KeptRange;
 import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.ports.SavedRanges;
+import io.kagami.protocol.ledger.Salvaged;
 import io.kagami.protocol.platform.Tasks;
+import io.kagami.protocol.records.KeptId;
+import io.kagami.protocol.status.KeptItem.Cause;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -38,14 +38,14 @@ final class ClusterSavedRanges implements SavedRanges {
 
     private final Cluster cluster;
     private final NodeCalls calls;
- private final Partitions partitions;
- private final KeptStore store;
+    private final Partitions partitions;
+    private final KeptStore store;
 
     ClusterSavedRanges(ShardContext node, KeptStore store) {
- this.store = store;
+        this.store = store;
         this.cluster = node.cluster();
- this.calls = node.calls();
- this.partitions = node.partitions();
+        this.calls = node.calls();
+        this.partitions = node.partitions();
     }
 
     @Override
@@ -70,11 +70,11 @@ final class ClusterSavedRanges implements SavedRanges {
 
     @Override
     public boolean lacksSpace() {
- return !partitions.fullDisks().isEmpty();
- }
+        return !partitions.fullDisks().isEmpty();
+    }
 
- @Override
- public CompletionStage<Void> relabel(KeptId id, Cause cause) {
+    @Override
+    public CompletionStage<Void> relabel(KeptId id, Cause cause) {
         return store.change(id.range(), range -> Optional.of(range.with(KeptRange.Purpose.of(cause))));
     }
 

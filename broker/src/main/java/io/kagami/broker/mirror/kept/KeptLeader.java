@@ -104,7 +104,11 @@ record KeptLeader(Cluster cluster, Partitions partitions, KeptStore store, Execu
                                                 name,
                                                 now -> Optional.of(grown(now, before, reached, tally, lifetimeMs))));
                     })
-                    .thenRun(() -> store.find(name).orElseThrow(() -> KeptStore.gone(name)));
+                    .thenRun(() -> {
+                        if (store.find(name).isEmpty()) {
+                            throw KeptStore.gone(name);
+                        }
+                    });
         });
     }
 

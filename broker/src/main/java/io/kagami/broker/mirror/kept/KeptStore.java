@@ -1,7 +1,5 @@
 package io.kagami.broker.mirror.kept;
 
-import io.kagami.protocol.platform.Tasks;
-import io.kagami.protocol.Causes;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
@@ -18,6 +16,8 @@ import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.KeptRange;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.protocol.Causes;
+import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.records.PinnedRange;
 import java.nio.ByteBuffer;
 import java.util.Comparator;
@@ -86,7 +86,8 @@ public final class KeptStore {
     static Refused gone(String name) {
         return new Refused(
                 Errors.RESOURCE_NOT_FOUND.code(),
-                "the kept range " + name + " does not exist, or no longer; the mirrors kept command lists the present ones");
+                "the kept range " + name
+                        + " does not exist, or no longer; the mirrors kept command lists the present ones");
     }
 
     /** See {@link KeptCalls#read}. It begins at the range's first offset. */
@@ -124,7 +125,8 @@ public final class KeptStore {
         // The pin goes first, so that a failure leaves the range that leads to it.
         return Flow.attempt(() -> next.isEmpty() ? releasePin(current.orElseThrow()) : completedFuture(null))
                 .thenCompose(released -> changes.request(new Replacement(current.orElseThrow(), next)))
-                .thenCompose(after -> KeptLogs.find(after, name).equals(next) ? completedFuture(null) : change(name, rule));
+                .thenCompose(
+                        after -> KeptLogs.find(after, name).equals(next) ? completedFuture(null) : change(name, rule));
     }
 
     /** The imported files of several replicas can have named the same pin. */
@@ -147,11 +149,12 @@ public final class KeptStore {
                         Flow.attempt(() -> call.apply(calls.on(leaderOf(name), KeptCalls.class, "", PATIENCE_MS)))
                                 .copy(),
                         PATIENCE_MS)
-                .exceptionallyCompose(failure -> patienceMs > 0 && TRANSIENT.contains(Refused.codeOf(Causes.of(failure)))
-                        ? CompletableFuture.runAsync(() -> {}, Tasks.delayed(pauseMs))
-                                .thenCompose(later ->
-                                        atLeader(name, call, Math.min(PAUSE_MS_MAX, 2 * pauseMs), patienceMs - pauseMs))
-                        : failedFuture(failure));
+                .exceptionallyCompose(failure ->
+                        patienceMs > 0 && TRANSIENT.contains(Refused.codeOf(Causes.of(failure)))
+                                ? CompletableFuture.runAsync(() -> {}, Tasks.delayed(pauseMs))
+                                        .thenCompose(later -> atLeader(
+                                                name, call, Math.min(PAUSE_MS_MAX, 2 * pauseMs), patienceMs - pauseMs))
+                                : failedFuture(failure));
     }
 
     private int leaderOf(String name) {

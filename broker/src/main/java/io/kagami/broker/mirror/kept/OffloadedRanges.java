@@ -1,12 +1,9 @@
 package io.kagami.broker.mirror.kept;
 
-import io.kagami.log.LogPrefix;
-import java.util.List;
 import io.kagami.broker.bucket.format.BucketReader;
 import io.kagami.broker.bucket.format.ChunkPrefixes;
 import io.kagami.broker.bucket.format.PinnedLog;
 import io.kagami.broker.bucket.format.Points;
-import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.bucket.store.ObjectStore;
 import io.kagami.broker.metadata.core.BucketHead;
 import io.kagami.broker.metadata.core.BucketState;
@@ -16,6 +13,7 @@ import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.partition.Partition;
 import io.kagami.log.LogDirectories;
 import io.kagami.log.LogName;
+import io.kagami.log.LogPrefix;
 import io.kagami.log.RetainedSegments.Span;
 import io.kagami.log.RetainedSegments.TailId;
 import io.kagami.log.SalvageFile;
@@ -26,7 +24,7 @@ import io.kagami.protocol.records.PinnedRange;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -72,8 +70,6 @@ public final class OffloadedRanges implements AutoCloseable {
         return new PartitionId(replica.topicId(), replica.partition());
     }
 
-
-
     /** The offloaded chunks with which a range of the log begins. Unlike later ones, they are known to equal it. */
     private static Optional<BucketHead> chunksOf(BucketState bucket, Partition replica, long from, long to) {
         BucketHead head = bucket.head(idOf(replica));
@@ -114,7 +110,10 @@ public final class OffloadedRanges implements AutoCloseable {
                     ? Optional.empty()
                     : Optional.of(new Pin(
                             new PinnedRange(
-                                    pin, head.startOffset(), prefix.range().endOffset(), prefix.range().sizeInBytes()),
+                                    pin,
+                                    head.startOffset(),
+                                    prefix.range().endOffset(),
+                                    prefix.range().sizeInBytes()),
                             prefix.openProducers(),
                             () -> call(handovers, () -> {
                                 points.pinHeads(pin, bucket, Map.of(idOf(replica), head));
@@ -138,17 +137,12 @@ public final class OffloadedRanges implements AutoCloseable {
         return Freeze.isFrozen(images.get()) ? room / 2 : Math.min(DOWNLOAD_BYTES_MAX, share);
     }
 
-
-
-
-
     /** The name that releases up to 0.10.0 have given to a handover's pin. */
     private static String pinName(TailId key, Span span) {
-        String identity = List.of(key.topicId(), key.partition(), key.id(), span.from(), span.to()).toString();
+        String identity = List.of(key.topicId(), key.partition(), key.id(), span.from(), span.to())
+                .toString();
         return Points.keptPinName("handover-" + UUID.nameUUIDFromBytes(identity.getBytes(StandardCharsets.UTF_8)));
     }
-
-
 
     /** The buffer is empty if no batch of the span ends at or above the offset. */
     CompletableFuture<ByteBuffer> read(TailId key, Span span, long offset) {

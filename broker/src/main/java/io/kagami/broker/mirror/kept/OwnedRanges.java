@@ -30,7 +30,8 @@ final class OwnedRanges {
      * @param highWatermark of the origin on its leader, read after the image
      * @param still whether that has stopped moving
      */
-    static Optional<KeptRange> next(KeptRange range, ClusterImage image, int leader, long highWatermark, boolean still) {
+    static Optional<KeptRange> next(
+            KeptRange range, ClusterImage image, int leader, long highWatermark, boolean still) {
         long owner = range.purpose().owner();
         Optional<TopicImage> topic = image.topic(range.origin().topicId());
         if (range.cause() == Cause.UNDOING) {

@@ -1,14 +1,14 @@
 package io.kagami.broker.mirror.kept;
 
-import io.kagami.protocol.records.CommitFilter;
-import io.kagami.log.core.BatchHeader;
 import io.kagami.log.LogReader;
 import io.kagami.log.LogView;
 import io.kagami.log.NotLocalException;
+import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ProducerEntry;
 import io.kagami.mirror.ports.KeptRange;
 import io.kagami.mirror.ports.KeptRange.Tally;
 import io.kagami.protocol.records.BatchView;
+import io.kagami.protocol.records.CommitFilter;
 import io.kagami.protocol.records.PinnedRange;
 import io.kagami.protocol.records.RecordBatches;
 import java.io.IOException;
@@ -85,7 +85,9 @@ final class RangeCount {
         if (batch.magic() >= 2 && batch.baseOffset() >= offset && batch.lastOffset() < range.toOffset()) {
             records += BatchHeader.recordCount(batch.bytes(), 0);
         } else {
-            batch.forEach(INFLATED_BYTES_MAX, each -> records += offset <= each.offset() && each.offset() < range.toOffset() ? 1 : 0);
+            batch.forEach(
+                    INFLATED_BYTES_MAX,
+                    each -> records += offset <= each.offset() && each.offset() < range.toOffset() ? 1 : 0);
         }
     }
 }

@@ -135,7 +135,11 @@ record RangeWriter(
     private static long markersEnd(OffloadedRanges.Pin pin, Batches batches) {
         Deque<Long> open = new ArrayDeque<>(pin.openProducers());
         long offset = pin.range().toOffset();
-        for (ByteBuffer chunk; !open.isEmpty() && (chunk = batches.read(offset)).hasRemaining(); ) {
+        while (!open.isEmpty()) {
+            ByteBuffer chunk = batches.read(offset);
+            if (!chunk.hasRemaining()) {
+                break;
+            }
             for (BatchView batch : RecordBatches.of(chunk)) {
                 if (batch.control()) {
                     open.remove(batch.producerId());
@@ -233,7 +237,7 @@ record RangeWriter(
                 Math.max(request.fromOffset(), range.logFromOffset()),
                 Math.min(comparedEnd, Math.min(end.endOffset(), batches.logEndOffset())) - 1);
         Deque<BatchView> kept = new ArrayDeque<>();
-        for (ByteBuffer chunk; (chunk = batches.read(offset)).hasRemaining(); ) {
+        for (ByteBuffer chunk = batches.read(offset); chunk.hasRemaining(); chunk = batches.read(offset)) {
             for (BatchView batch : RecordBatches.of(chunk)) {
                 if (batch.baseOffset() >= end.endOffset() && batch.lastOffset() >= end.endOffset()) {
                     return batch.magic() < 2 || batch.leaderEpoch() >= end.lastEpoch();

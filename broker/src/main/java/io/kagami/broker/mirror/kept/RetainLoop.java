@@ -1,11 +1,5 @@
 package io.kagami.broker.mirror.kept;
 
-import java.util.HashMap;
-import java.util.Map;
-import io.kagami.protocol.status.KeptItem.Cause;
-import io.kagami.mirror.ports.KeptRange.Purpose;
-import io.kagami.mirror.ports.KeptRange;
-import io.kagami.mirror.core.Feature;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.broker.metadata.core.ClusterImage;
@@ -22,18 +16,23 @@ import io.kagami.log.disk.DiskAction;
 import io.kagami.log.disk.FileReason;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.copy.align.core.CopyBack;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.ports.KeptRange;
+import io.kagami.mirror.ports.KeptRange.Purpose;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.ports.RetainedRecords.Range;
-import io.kagami.protocol.Causes;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.platform.Tasks;
+import io.kagami.protocol.status.KeptItem.Cause;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -52,8 +51,8 @@ final class RetainLoop implements RetainCalls, AutoCloseable {
     private static final long SWEEP_MS = 1_000;
     private static final long RETRY_MS = 30_000;
 
- /** The next holder imports its files only if the earlier ones have not. */
- private static final int SWEEPS_PER_HOLDER = 30;
+    /** The next holder imports its files only if the earlier ones have not. */
+    private static final int SWEEPS_PER_HOLDER = 30;
 
     private static final long CLOSE_MS = 5_000;
 
@@ -63,8 +62,8 @@ final class RetainLoop implements RetainCalls, AutoCloseable {
 
     private final ShardContext node;
     private final RetainedSegments files;
- private final RangeWriter writer;
- private final Runnable onSalvaged;
+    private final RangeWriter writer;
+    private final Runnable onSalvaged;
     private final Optional<OffloadedRanges> offloaded;
 
     /** By key, the number of its sweeps that found it ready for an import. */
@@ -75,8 +74,6 @@ final class RetainLoop implements RetainCalls, AutoCloseable {
 
     private final ExecutorService thread = Platform.current().newPool("retain", 1);
 
-
-
     private volatile boolean closed;
 
     /** @param onSalvaged runs when files have become salvage files */
@@ -84,8 +81,8 @@ final class RetainLoop implements RetainCalls, AutoCloseable {
         this.node = node;
         this.files = files;
         this.writer = writer;
- this.offloaded = writer.offloaded();
- this.onSalvaged = onSalvaged;
+        this.offloaded = writer.offloaded();
+        this.onSalvaged = onSalvaged;
     }
 
     void start() {
@@ -110,22 +107,21 @@ final class RetainLoop implements RetainCalls, AutoCloseable {
                     .filter(found -> found.highWatermark() >= (range.ahead() ? 0 : range.to()))
                     .orElseThrow(() -> new Refused(
                             Errors.NOT_LEADER_OR_FOLLOWER.code(),
-                            "node " + node.cluster().nodeId() + " does not lead " + id + " with all records committed"));
+                            "node " + node.cluster().nodeId() + " does not lead " + id
+                                    + " with all records committed"));
             if (rewriting && writer.store().owned(id, range.pushId()).isPresent()) {
                 return completedFuture(null);
             }
             Purpose purpose = Purpose.ownedBy(rewriting ? Cause.UNDOING : Cause.HANDOVER, range.pushId());
-            return NotLocalException.retry(() -> range.from() <= log.view().startOffset() ? 0 : log.view().endIfTruncated(range.from()), log.loop())
+            return NotLocalException.retry(
+                            () -> range.from() <= log.view().startOffset()
+                                    ? 0
+                                    : log.view().endIfTruncated(range.from()),
+                            log.loop())
                     .thenCompose(from -> writer.keep(log, new RangeWriter.Request(id, purpose, from, range.to())))
                     .thenAccept(kept -> {});
         });
     }
-
-
-
-
-
-
 
     @Override
     public CompletionStage<ByteBuffer> read(MirrorPartition id, long pushId, long offset) {
@@ -137,7 +133,9 @@ final class RetainLoop implements RetainCalls, AutoCloseable {
                             : files.pinnedFrom(key, offset).orElse(null);
                     return span == null
                             ? completedFuture(local)
-                            : writer.store().bucket().read(key, span, offset)
+                            : writer.store()
+                                    .bucket()
+                                    .read(key, span, offset)
                                     .thenCompose(pinned -> pinned.hasRemaining()
                                             ? completedFuture(pinned)
                                             : read(id, pushId, span.to()));
@@ -155,8 +153,6 @@ final class RetainLoop implements RetainCalls, AutoCloseable {
     private static TailId keyOf(MirrorPartition id, long pushId) {
         return new TailId(Uuids.toJava(id.topicId()), id.partition(), pushId);
     }
-
-
 
     /** Repeats for as long as this node has files. */
     private void sweep() {
@@ -218,15 +214,23 @@ final class RetainLoop implements RetainCalls, AutoCloseable {
         MirrorPartition id = new MirrorPartition(topic.mirror(), topic.name(), topic.id(), key.partition());
         Span span = files.span(key);
         Optional<KeptRange> range = writer.store().owned(id, key.id());
-        if (range.filter(kept -> kept.toOffset() >= Math.min(span.to(), copy.endOffset())).isPresent()) {
+        if (range.filter(kept -> kept.toOffset() >= Math.min(span.to(), copy.endOffset()))
+                .isPresent()) {
             return deleteBelow(key, Long.MAX_VALUE, Optional.empty());
         } else if (image.brokers().supports(Feature.FORMAT_11)
-                && waited.merge(key, 1, Integer::sum) > SWEEPS_PER_HOLDER * copy.holders().indexOf(node.cluster().nodeId())
+                && waited.merge(key, 1, Integer::sum)
+                        > SWEEPS_PER_HOLDER
+                                * copy.holders().indexOf(node.cluster().nodeId())
                 && replica.filter(log -> log.highWatermark() >= span.to()).isEmpty()) {
             return writer.keep(
                             new RangeWriter.Request(
-                                    id, Purpose.ownedBy(Cause.HANDOVER, key.id()), Math.max(span.from(), copy.original().startOffset()), span.to()),
-                            Batches.of(offset -> read(id, key.id(), Math.max(offset, span.from())).toCompletableFuture().join()),
+                                    id,
+                                    Purpose.ownedBy(Cause.HANDOVER, key.id()),
+                                    Math.max(span.from(), copy.original().startOffset()),
+                                    span.to()),
+                            Batches.of(offset -> read(id, key.id(), Math.max(offset, span.from()))
+                                    .toCompletableFuture()
+                                    .join()),
                             Optional.empty())
                     .thenAccept(kept -> {});
         }

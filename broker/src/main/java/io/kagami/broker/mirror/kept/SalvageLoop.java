@@ -38,8 +38,13 @@ final class SalvageLoop implements AutoCloseable {
 
     /** Completes on the partition's loop: with the file, empty when there was nothing, or with why there is none. */
     CompletableFuture<Optional<SalvageFile>> copy(Partition partition, long from, long to) {
-        return offloaded.isPresent() && partition.readable() && !partition.view().isLocalFrom(from)
-                ? offloaded.get().salvage(partition, from, to).whenCompleteAsync((file, failure) -> {}, partition.loop())
+        return offloaded.isPresent()
+                        && partition.readable()
+                        && !partition.view().isLocalFrom(from)
+                ? offloaded
+                        .get()
+                        .salvage(partition, from, to)
+                        .whenCompleteAsync((file, failure) -> {}, partition.loop())
                 : run(partition, () -> partitions.salvage(partition, from, to));
     }
 

@@ -120,33 +120,39 @@ public final class KnownDamage {
     }
 
     public CompletionStage<List<MirrorFinding>> ofInternalTopics() {
-        return onBrokers().thenCompose(pending -> losses(loss -> OwnTopics.holdsState(loss.topic()))
-                .thenApply(lost -> Stream.concat(
-                                pending.stream()
-                                        .filter(found -> OwnTopics.holdsState(found.topic()))
-                                        .limit(LISTED_MAX),
-                                lost.stream())
-                        .toList()));
+        return onBrokers()
+                .thenCompose(pending -> losses(loss -> OwnTopics.holdsState(loss.topic()))
+                        .thenApply(lost -> Stream.concat(
+                                        pending.stream()
+                                                .filter(found -> OwnTopics.holdsState(found.topic()))
+                                                .limit(LISTED_MAX),
+                                        lost.stream())
+                                .toList()));
     }
 
     /** See {@link io.kagami.mirror.ports.LossLedger#damage}. */
     CompletionStage<Map<String, List<Notice>>> byTopic(Wait wait) {
-        return onBrokers().thenCompose(pending -> ledger.openLosses(wait).thenApply(lost -> Stream.concat(
-                        lost.stream()
-                                .filter(loss ->
-                                        cluster.image().topic(loss.topicId()).isPresent())
-                                .map(KnownDamage::finding),
-                        pending.stream())
-                .collect(Collectors.groupingBy(
-                        found -> OwnTopics.holdsState(found.topic()) ? "" : found.topic(),
-                        Collectors.mapping(MirrorFinding::notice, Collectors.toList())))));
+        return onBrokers()
+                .thenCompose(pending -> ledger.openLosses(wait)
+                        .thenApply(lost -> Stream.concat(
+                                        lost.stream()
+                                                .filter(loss -> cluster.image()
+                                                        .topic(loss.topicId())
+                                                        .isPresent())
+                                                .map(KnownDamage::finding),
+                                        pending.stream())
+                                .collect(Collectors.groupingBy(
+                                        found -> OwnTopics.holdsState(found.topic()) ? "" : found.topic(),
+                                        Collectors.mapping(MirrorFinding::notice, Collectors.toList())))));
     }
 
     private CompletionStage<List<MirrorFinding>> onBrokers() {
-        return nodes.collect().thenApply(responses -> responses.stream()
-                .flatMap(response -> response.report().findings().stream()
-                        .filter(found -> found.kind().equals(FindingKind.DAMAGE.name()) && found.topic() != null)
-                        .map(found -> NodeCheck.located(response.node(), found)))
-                .toList());
+        return nodes.collect()
+                .thenApply(responses -> responses.stream()
+                        .flatMap(response -> response.report().findings().stream()
+                                .filter(found ->
+                                        found.kind().equals(FindingKind.DAMAGE.name()) && found.topic() != null)
+                                .map(found -> NodeCheck.located(response.node(), found)))
+                        .toList());
     }
 }

@@ -1,6 +1,5 @@
 package io.kagami.broker.mirror.ports;
 
-import io.kagami.broker.mirror.kept.KeptStore;
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.SharedCall;
 import io.kagami.broker.metadata.core.ClusterImage;
@@ -9,6 +8,7 @@ import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.PushRecord;
 import io.kagami.broker.metadata.core.TopicChange;
 import io.kagami.broker.metadata.core.TopicImage;
+import io.kagami.broker.mirror.kept.KeptStore;
 import io.kagami.broker.network.rpc.NodeCalls;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;

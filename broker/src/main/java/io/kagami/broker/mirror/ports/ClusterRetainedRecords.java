@@ -1,20 +1,19 @@
 package io.kagami.broker.mirror.ports;
 
-import io.kagami.mirror.ports.KeptRange;
-import io.kagami.broker.mirror.kept.KeptStore;
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.SharedCall;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.PartitionImage;
 import io.kagami.broker.metadata.core.PushRecord;
+import io.kagami.broker.mirror.kept.KeptStore;
 import io.kagami.broker.mirror.kept.RetainCalls;
 import io.kagami.broker.network.rpc.NodeCalls;
 import io.kagami.mirror.copy.align.core.CopyBack;
+import io.kagami.mirror.ports.KeptRange;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.ports.RetainedRecords;
-import io.kagami.protocol.platform.Tasks;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
@@ -29,11 +28,11 @@ final class ClusterRetainedRecords implements RetainedRecords {
 
     private final Cluster cluster;
     private final NodeCalls calls;
- private final KeptStore store;
+    private final KeptStore store;
     private final SharedCall<PushRecord.RestoredLog, ClusterImage> restored;
 
     ClusterRetainedRecords(Cluster cluster, NodeCalls calls, KeptStore store) {
- this.store = store;
+        this.store = store;
         this.cluster = cluster;
         this.calls = calls;
         this.restored = SharedProposals.of(logs -> cluster.propose(new PushRecord.Restored(logs)));
@@ -45,8 +44,9 @@ final class ClusterRetainedRecords implements RetainedRecords {
 
     @Override
     public Optional<CopyBack> copyBack(MirrorPartition partition) {
-        return cluster.image().partition(idOf(partition)).map(image -> image.mirroring()
-                .copyBack());
+        return cluster.image()
+                .partition(idOf(partition))
+                .map(image -> image.mirroring().copyBack());
     }
 
     @Override

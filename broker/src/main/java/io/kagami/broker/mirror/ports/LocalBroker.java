@@ -1,11 +1,10 @@
 package io.kagami.broker.mirror.ports;
 
-import io.kagami.mirror.ports.KeptRange.Purpose;
-import io.kagami.broker.mirror.kept.NodeKeptRanges;
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.core.BucketHead;
 import io.kagami.broker.metadata.core.LastBatch;
 import io.kagami.broker.metadata.core.PartitionId;
+import io.kagami.broker.mirror.kept.NodeKeptRanges;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partition.Mode;
 import io.kagami.broker.partition.Partitions;
@@ -14,13 +13,13 @@ import io.kagami.log.LogReader;
 import io.kagami.log.LogView;
 import io.kagami.log.LogView.EpochEnd;
 import io.kagami.log.NotLocalException;
-import io.kagami.log.SalvageFile;
 import io.kagami.log.StartDigest;
 import io.kagami.log.StorageFault;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ProducerEntry;
 import io.kagami.log.core.Removal;
 import io.kagami.mirror.cut.core.PartitionCut;
+import io.kagami.mirror.ports.KeptRange.Purpose;
 import io.kagami.mirror.ports.LocalPartitions;
 import io.kagami.mirror.ports.LocalPartitions.AppendOutcome;
 import io.kagami.mirror.ports.LocalPartitions.Position;
@@ -81,10 +80,8 @@ public final class LocalBroker implements LocalPartitions {
                 view.sizeInBytes());
     }
 
-
-
- @Override
- public long blockedMs(MirrorPartition partition) {
+    @Override
+    public long blockedMs(MirrorPartition partition) {
         return partitions
                 .get(partition.topicId(), partition.partition())
                 .map(Partition::blockedMs)
@@ -168,10 +165,11 @@ public final class LocalBroker implements LocalPartitions {
 
     @Override
     public CompletionStage<List<Long>> transactionalProducers(MirrorPartition partition) {
-        return on(partition, Partition::producers).thenApply(producers -> producers.stream()
-                .filter(producer -> producer.open() || producer.coordinatorEpoch() >= 0)
-                .map(ProducerEntry::producerId)
-                .toList());
+        return on(partition, Partition::producers)
+                .thenApply(producers -> producers.stream()
+                        .filter(producer -> producer.open() || producer.coordinatorEpoch() >= 0)
+                        .map(ProducerEntry::producerId)
+                        .toList());
     }
 
     @Override
@@ -242,8 +240,10 @@ public final class LocalBroker implements LocalPartitions {
     @Override
     public CompletionStage<Position> raiseLeaderEpoch(MirrorPartition partition, int epoch) {
         // the metadata log first; the partition's own field follows before the stage completes
-        return on(partition, local -> raises.raise(partition.topicId(), partition.partition(), epoch)
-                .thenCompose(raised -> local.leaderEpoch(epoch)));
+        return on(
+                partition,
+                local -> raises.raise(partition.topicId(), partition.partition(), epoch)
+                        .thenCompose(raised -> local.leaderEpoch(epoch)));
     }
 
     @Override
@@ -321,8 +321,11 @@ public final class LocalBroker implements LocalPartitions {
 
     @Override
     public CompletionStage<Reset> resetProducers(MirrorPartition partition, int leaderEpoch, long endOffset) {
-        return on(partition, local -> local.resetProducers(leaderEpoch, endOffset)
-                .thenCompose(reset -> replicated(local).thenApply(log -> new Reset(log, reset.maxProducerId()))));
+        return on(
+                partition,
+                local -> local.resetProducers(leaderEpoch, endOffset)
+                        .thenCompose(
+                                reset -> replicated(local).thenApply(log -> new Reset(log, reset.maxProducerId()))));
     }
 
     @Override
@@ -331,7 +334,8 @@ public final class LocalBroker implements LocalPartitions {
     }
 
     @Override
-    public CompletionStage<Salvaged> keepTail(MirrorPartition partition, boolean duplicate, long from, long to, ByteBuffer batches) {
+    public CompletionStage<Salvaged> keepTail(
+            MirrorPartition partition, boolean duplicate, long from, long to, ByteBuffer batches) {
         return on(partition, local -> kept.keepTail(local, partition, duplicate, from, to, batches));
     }
 

@@ -36,7 +36,7 @@ final class ReplicaFetchers {
                 || image.leader() == PartitionImage.NO_LEADER
                 || image.leader() == context.self()
                 || !image.settled(context.self())
- || replica.role().isWithheld()) {
+                || replica.role().isWithheld()) {
             remove(replica);
             return;
         }

@@ -89,7 +89,8 @@ final class LogRecovery implements AutoCloseable {
                 .choose(
                         all.stream()
                                 .filter(id -> lazily
-                                        && !OwnTopics.holdsState(nameOf(state, id).topic()))
+                                        && !OwnTopics.holdsState(
+                                                nameOf(state, id).topic()))
                                 .toList(),
                         lacking::add);
         if (!lacking.isEmpty()) {

@@ -1,8 +1,8 @@
 package io.kagami.broker.tools.bucket;
 
-import io.kagami.broker.metadata.core.KeptLogs;
 import io.kagami.broker.bucket.format.Point;
 import io.kagami.broker.metadata.core.ClusterState;
+import io.kagami.broker.metadata.core.KeptLogs;
 import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.TopicImage;
@@ -42,7 +42,8 @@ final class TopicChoice {
     }
 
     private boolean includes(TopicImage topic) {
-        String name = KeptLogs.rangeOf(topic).map(range -> range.origin().topic()).orElse(topic.name());
+        String name =
+                KeptLogs.rangeOf(topic).map(range -> range.origin().topic()).orElse(topic.name());
         return patterns.isEmpty()
                 || OwnTopics.contains(name)
                 || patterns.stream().anyMatch(pattern -> pattern.matcher(name).matches());

@@ -1,9 +1,5 @@
 package io.kagami.broker.metadata.core;
 
-import io.kagami.protocol.status.KeptItem;
-import io.kagami.protocol.records.PinnedRange;
-import io.kagami.mirror.ports.MirrorPartition;
-import io.kagami.mirror.ports.KeptRange;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -18,8 +14,10 @@ import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.StoredOperation;
 import io.kagami.mirror.core.TopicRequest;
+import io.kagami.mirror.ports.KeptRange;
 import io.kagami.mirror.ports.LocalPushes.KeptPrefix;
 import io.kagami.mirror.ports.LocalPushes.StageChange;
+import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.push.core.Push;
 import io.kagami.mirror.push.core.PushProgress;
 import io.kagami.mirror.push.core.TargetConfigs;
@@ -27,7 +25,9 @@ import io.kagami.mirror.push.core.TargetMemory;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.acl.Acl;
+import io.kagami.protocol.records.PinnedRange;
 import io.kagami.protocol.status.FailoverLoss;
+import io.kagami.protocol.status.KeptItem;
 import io.kagami.protocol.status.MirrorOperation;
 import io.kagami.protocol.status.Notice;
 import java.io.IOException;
@@ -67,8 +67,8 @@ class RecordBytesTest {
         replication();
         pushes();
         bucket();
- keptRanges();
- }
+        keptRanges();
+    }
 
     static Set<String> names() {
         return SAMPLES.keySet();

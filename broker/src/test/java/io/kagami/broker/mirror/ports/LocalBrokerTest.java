@@ -28,7 +28,6 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -51,7 +50,7 @@ class LocalBrokerTest {
     private LogDirectory logs;
     private PartitionLoops loops;
     private PartitionTable partitions;
-    
+
     /** Runs when the partitions have applied a metadata change that is not published yet. */
     private volatile Runnable beforePublishing = () -> {};
 
@@ -66,7 +65,7 @@ class LocalBrokerTest {
         });
         partitions = new PartitionTable(
                 logs, loops, (topic, overrides) -> LogOptions.DEFAULT, Map::of, TestNodes.UNREGISTERED);
-        
+
         cluster.prepare((before, after) -> {
             partitions.follow(before, after);
             beforePublishing.run();
@@ -79,7 +78,7 @@ class LocalBrokerTest {
 
     @AfterEach
     void close() {
-        
+
         partitions.close();
         loops.close();
         logs.close();

@@ -1,12 +1,11 @@
 package io.kagami.sim.bucket;
 
-import io.kagami.mirror.ports.SavedRanges;
-import io.kagami.broker.BrokerAccess;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kagami.broker.BrokerAccess;
 import io.kagami.broker.bucket.format.BucketReader;
 import io.kagami.broker.bucket.format.PointKey;
 import io.kagami.broker.bucket.format.Points;
@@ -20,6 +19,7 @@ import io.kagami.log.LogDirectories;
 import io.kagami.mirror.copy.align.core.CopyBack;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.role.TopicRole;
+import io.kagami.mirror.ports.SavedRanges;
 import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.StopForecast;
@@ -207,7 +207,8 @@ class BucketRecoveryTest {
                     .doesNotThrowAnyException();
             Recovered copy = newNode().open(point, "--accept-loss");
             mirror.operator.via(
-                    copy.node, () -> assertThat(TargetWorld.refusal(mirror.operator.stop("all", Permit.CONSISTENT)))
+                    copy.node,
+                    () -> assertThat(TargetWorld.refusal(mirror.operator.stop("all", Permit.CONSISTENT)))
                             .contains(StatusCode.CUT_UNPROVEN));
             failOver(copy, "all");
             assertThat(count(copy, "logs")).isEqualTo(5);
@@ -219,24 +220,32 @@ class BucketRecoveryTest {
         simulate(1, () -> {
             failDuringCopyBack();
             Recovered copy = newNode().open(lastPoint());
-            long handedOver = topic(copy, "logs").partition(0).mirroring().copyBack().endOffset();
-            mirror.operator.via(copy.node, () -> assertThat(ok(mirror.operator.stop("logs", Permit.FORCE)).topics().get(0).loss().records()).isZero());
+            long handedOver =
+                    topic(copy, "logs").partition(0).mirroring().copyBack().endOffset();
+            mirror.operator.via(
+                    copy.node,
+                    () -> assertThat(ok(mirror.operator.stop("logs", Permit.FORCE))
+                                    .topics()
+                                    .get(0)
+                                    .loss()
+                                    .records())
+                            .isZero());
             assertThat(count(copy, "logs")).isGreaterThan(10).isEqualTo(handedOver - 1);
         });
     }
 
     private void failDuringCopyBack() {
-            ok(mirror.operator.drain("all", 60_000));
-            mirror.applications.produce("logs", 0);
-            ok(mirror.operator.push("logs"));
+        ok(mirror.operator.drain("all", 60_000));
+        mirror.applications.produce("logs", 0);
+        ok(mirror.operator.push("logs"));
 
-            mirror.source.log("logs", 0).delayMs = 200;
-            var unused = mirror.operator.async(() -> mirror.operator.handOver("logs", 120_000));
-            await(
-                    "the truncation",
-                    () -> mirror.topic("logs").partition(0).mirroring().copiesBack());
-            mirror.source.stopAll();
-            }
+        mirror.source.log("logs", 0).delayMs = 200;
+        var unused = mirror.operator.async(() -> mirror.operator.handOver("logs", 120_000));
+        await(
+                "the truncation",
+                () -> mirror.topic("logs").partition(0).mirroring().copiesBack());
+        mirror.source.stopAll();
+    }
 
     /** The points of releases up to 0.10.0 have no kept ranges. */
     @Test
@@ -245,7 +254,10 @@ class BucketRecoveryTest {
             failDuringCopyBack();
             Node node = mirror.leader("logs", 0);
             SavedRanges saved = BrokerAccess.savedRanges(node.broker());
-            node.process().call(() -> saved.end(saved.kept().getFirst().id()).toCompletableFuture().join());
+            node.process()
+                    .call(() -> saved.end(saved.kept().getFirst().id())
+                            .toCompletableFuture()
+                            .join());
             Recovered copy = newNode().open(lastPoint());
             CopyBack handedOver = topic(copy, "logs").partition(0).mirroring().copyBack();
             long lost = handedOver.endOffset() - 10;
@@ -360,12 +372,15 @@ class BucketRecoveryTest {
 
             List<Node> added = Stream.of(2, 3).map(id -> join(copy, id)).toList();
             Supplier<Stream<TopicImage>> topics = () -> copy.node.cluster().image().topics().values().stream();
-            topics.get().forEach(topic -> IntStream.range(0, topic.partitions())
-                    .forEach(number -> copy.applications.admin.reassign(
-                            new TopicPartition(topic.name(), number), List.of(1, 2, 3))));
-            await("full ISRs", () -> topics.get()
-                    .flatMap(topic -> topic.partitionImages().stream())
-                    .allMatch(partition -> partition.isr().size() == 3));
+            topics.get()
+                    .forEach(topic -> IntStream.range(0, topic.partitions())
+                            .forEach(number -> copy.applications.admin.reassign(
+                                    new TopicPartition(topic.name(), number), List.of(1, 2, 3))));
+            await(
+                    "full ISRs",
+                    () -> topics.get()
+                            .flatMap(topic -> topic.partitionImages().stream())
+                            .allMatch(partition -> partition.isr().size() == 3));
 
             copy.applications.produce("own", 0);
             copy.node.kill();
@@ -379,8 +394,9 @@ class BucketRecoveryTest {
                     .containsExactly(4, 15, 11, 10);
             assertThat(clients.committed("bank", "orders", 0)).isEqualTo(1);
             ClusterImage image = added.get(0).cluster().image();
-            await("a point of the new cluster", () -> bucket.points().stream()
-                    .anyMatch(key -> key.complete() && key.round() > image.index()));
+            await(
+                    "a point of the new cluster",
+                    () -> bucket.points().stream().anyMatch(key -> key.complete() && key.round() > image.index()));
         });
     }
 
@@ -395,11 +411,13 @@ class BucketRecoveryTest {
                         first.node.address(Node.CONTROLLER_PORT)));
         node.start();
         await("node " + id, node::ready);
-        first.node.process().call(() -> first.node
-                .cluster()
-                .addVoter(id, node.cluster().directoryId())
-                .toCompletableFuture()
-                .join());
+        first.node
+                .process()
+                .call(() -> first.node
+                        .cluster()
+                        .addVoter(id, node.cluster().directoryId())
+                        .toCompletableFuture()
+                        .join());
         return node;
     }
 
@@ -449,8 +467,9 @@ class BucketRecoveryTest {
                     mirrored.stream().anyMatch(name -> topic(copy, name).role().refill() != TopicRole.Refill.NONE);
             failOver(copy, String.join(",", mirrored), refilling ? Permit.FORCE : mode);
         }
-        await("writable topics", () -> TOPICS.stream()
-                .allMatch(name -> topic(copy, name).role() instanceof TopicRole.Writable));
+        await(
+                "writable topics",
+                () -> TOPICS.stream().allMatch(name -> topic(copy, name).role() instanceof TopicRole.Writable));
         TOPICS.forEach(name -> copy.applications.produce(name, 0));
         assertThat(TOPICS.stream().map(name -> count(copy, name))).containsExactly(11, 12, 12, 11);
         assertThat(copy.applications.committed("bank", "orders", 0)).isEqualTo(1);

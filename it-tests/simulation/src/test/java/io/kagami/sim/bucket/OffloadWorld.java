@@ -64,7 +64,7 @@ public final class OffloadWorld {
                 1,
                 seed -> World.run(seed, world -> {
                     OffloadWorld offloading = offloaded(world, nodes, overrides);
-scenario.accept(offloading);
+                    scenario.accept(offloading);
                     offloading.mirror.auditor.audit();
                 }));
     }

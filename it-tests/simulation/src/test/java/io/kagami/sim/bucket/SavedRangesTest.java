@@ -1,30 +1,25 @@
 package io.kagami.sim.bucket;
 
-import org.apache.kafka.common.utils.Utils;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.nio.file.StandardOpenOption;
-import java.util.Arrays;
-import java.util.Optional;
-import io.kagami.broker.bucket.format.Points;
-import io.kagami.broker.metadata.core.PartitionId;
-import io.kagami.broker.metadata.core.BucketHead;
-import io.kagami.broker.metadata.core.BucketState;
-import io.kagami.protocol.records.PinnedRange;
-import io.kagami.mirror.core.Feature;
-import io.kagami.protocol.ledger.Salvaged;
-import io.kagami.protocol.records.KeptId;
 import static io.kagami.sim.bucket.OffloadWorld.TOPIC;
 import static io.kagami.sim.bucket.OffloadWorld.simulate;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.BrokerAccess;
+import io.kagami.broker.bucket.format.Points;
+import io.kagami.broker.metadata.core.BucketHead;
+import io.kagami.broker.metadata.core.BucketState;
+import io.kagami.broker.metadata.core.PartitionId;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.SavedRanges;
 import io.kagami.mirror.ports.SavedRanges.Inventory;
 import io.kagami.mirror.ports.SavedRanges.Located;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.ledger.LedgerEntry;
+import io.kagami.protocol.ledger.Salvaged;
+import io.kagami.protocol.records.KeptId;
+import io.kagami.protocol.records.PinnedRange;
 import io.kagami.sim.Seeds;
 import io.kagami.sim.runtime.Threshold;
 import io.kagami.sim.world.Node;
@@ -33,15 +28,20 @@ import io.kagami.sim.world.World;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.RecordBatch;
+import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -73,12 +73,13 @@ class SavedRangesTest {
                 .findAny()
                 .orElseThrow();
         path = entry.salvaged().path();
-        holder = entry.salvaged().keptId().isPresent() ? o.mirror.leader(TOPIC, 0) : o.world.node(entry.salvaged().broker());
+        holder = entry.salvaged().keptId().isPresent()
+                ? o.mirror.leader(TOPIC, 0)
+                : o.world.node(entry.salvaged().broker());
         List<Node> others =
                 o.world.nodes().stream().filter(node -> !node.equals(holder)).toList();
         caller = others.get(0);
         third = others.get(1);
-        
     }
 
     private List<String> pins() {
@@ -86,8 +87,9 @@ class SavedRangesTest {
     }
 
     private <T> CompletableFuture<T> start(Function<SavedRanges, CompletionStage<T>> call) {
-        return caller.process().call(() -> call.apply(BrokerAccess.savedRanges(caller.broker()))
-                .toCompletableFuture());
+        return caller.process()
+                .call(() ->
+                        call.apply(BrokerAccess.savedRanges(caller.broker())).toCompletableFuture());
     }
 
     private <T> CompletableFuture<T> await(CompletableFuture<T> result) {
@@ -159,7 +161,11 @@ class SavedRangesTest {
 
     private void deleteTopic() {
         ok(o.mirror.operator.stop(TOPIC));
-        assertThat(o.mirror.operator.cli("topics", "delete", "--topic", TOPIC, "--yes").exitCode()).isZero();
+        assertThat(o.mirror
+                        .operator
+                        .cli("topics", "delete", "--topic", TOPIC, "--yes")
+                        .exitCode())
+                .isZero();
         o.mirror.run(20_000);
     }
 
@@ -179,7 +185,9 @@ class SavedRangesTest {
                                     0,
                                     0,
                                     o.source.end,
-                                    holder.process().call(() -> Files.size(holder.process().path(path))))),
+                                    holder.process()
+                                            .call(() ->
+                                                    Files.size(holder.process().path(path))))),
                             List.of()));
             assertThat(readAll(holder.id()))
                     .isEqualTo(o.world.salvaged(entry))
@@ -204,14 +212,16 @@ class SavedRangesTest {
     }
 
     private void simulateFile(boolean pinned, Runnable scenario) {
-        Seeds.forEach(1, seed -> World.run(seed, world -> {
-            world.scheduler().hooks().replaceVersions(current -> version.get());
-            o = OffloadWorld.offloaded(world, 3, Map.of());
-            Optional<PinnedRange> pin = pinned ? Optional.of(pinOffloaded()) : Optional.empty();
-            salvage(o, pinned);
-            pin.ifPresent(this::leaveToPin);
-            scenario.run();
-        }));
+        Seeds.forEach(
+                1,
+                seed -> World.run(seed, world -> {
+                    world.scheduler().hooks().replaceVersions(current -> version.get());
+                    o = OffloadWorld.offloaded(world, 3, Map.of());
+                    Optional<PinnedRange> pin = pinned ? Optional.of(pinOffloaded()) : Optional.empty();
+                    salvage(o, pinned);
+                    pin.ifPresent(this::leaveToPin);
+                    scenario.run();
+                }));
     }
 
     private PinnedRange pinOffloaded() {
@@ -258,8 +268,6 @@ class SavedRangesTest {
             assertThat(pins()).isEmpty();
         });
     }
-
-
 
     @Test
     @Tag("full")

@@ -36,7 +36,7 @@ import org.apache.kafka.common.record.internal.ControlRecordType;
  * is writable.
  *
  * <p>Only the topics that one command has stopped are compared with each other, and with those that the mirror had yet
- * to discover. The cut's age is not checked after clock jumps or for topics that are behind. 
+ * to discover. The cut's age is not checked after clock jumps or for topics that are behind.
  */
 public final class CutAudit {
     /** The cut's age is rounded, and passes from node to node. */
@@ -59,8 +59,6 @@ public final class CutAudit {
     private final Map<Long, Stop> stops = new TreeMap<>();
     private final Map<String, Boolean> mirrored = new HashMap<>();
     private final Set<Fact> facts = new TreeSet<>();
-
-
 
     /** A new coordinator has only its wall clock to tell the cut's age. */
     private final boolean clocksJump;
@@ -163,7 +161,7 @@ public final class CutAudit {
 
     /** @param faults those that may hit the destination */
     public CutAudit(MirrorWorld world, Pipelines pipelines, Set<Fault> faults) {
-        
+
         this.clocksJump = faults.contains(Fault.CLOCK_JUMP);
         this.world = world;
         this.pipelines = pipelines;
@@ -471,8 +469,8 @@ public final class CutAudit {
             return false;
         }
         return world.world.salvaged(entry).stream()
-                        .anyMatch(saved -> saved.baseOffset() == batch.base()
-                                && saved.checksum() == batch.header().checksum());
+                .anyMatch(saved -> saved.baseOffset() == batch.base()
+                        && saved.checksum() == batch.header().checksum());
     }
 
     private void require(Stop stop, boolean holds, Supplier<String> otherwise) {

@@ -156,7 +156,7 @@ final class SimProvider extends FileSystemProvider {
             throw failure(link, "Operation not permitted");
         }
         create(link, parts, tree -> inode);
- inode.tree.linked.add(inode);
+        inode.tree.linked.add(inode);
     }
 
     @Override

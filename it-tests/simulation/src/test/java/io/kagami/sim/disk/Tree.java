@@ -1,9 +1,9 @@
 package io.kagami.sim.disk;
 
 import java.util.Collections;
-import java.util.Set;
 import java.util.IdentityHashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Function;
 
 /** The files of a volume between two power losses. */
@@ -21,7 +21,8 @@ final class Tree {
 
     private static int namesIn(DirectoryInode directory, Inode file) {
         return directory.cached.values().stream()
-                .mapToInt(each -> each instanceof DirectoryInode child ? namesIn(child, file) : each.equals(file) ? 1 : 0)
+                .mapToInt(
+                        each -> each instanceof DirectoryInode child ? namesIn(child, file) : each.equals(file) ? 1 : 0)
                 .sum();
     }
 
@@ -43,9 +44,9 @@ final class Tree {
             Inode copy;
             if (inode instanceof FileInode file) {
                 if (files.containsKey(file)) {
- target.tree.linked.add(files.get(file));
- }
- copy = files.computeIfAbsent(
+                    target.tree.linked.add(files.get(file));
+                }
+                copy = files.computeIfAbsent(
                         file, old -> new FileInode(target.tree, old.modifiedMs, content.apply(old)));
                 ((FileInode) copy).originals.putAll(file.originals);
             } else {

@@ -27,6 +27,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
@@ -130,16 +131,19 @@ public final class DiskAudit {
         long start =
                 views.values().stream().mapToLong(LogView::startOffset).max().orElseThrow();
         Node first = views.keySet().iterator().next();
-        long stable = views.get(first).lastStableOffset();
+        // A linked segment brings the open transactions of its origin, but no consumer reads a kept range.
+        ToLongFunction<LogView> stableOf =
+                OwnTopics.isKept(topic.name()) ? LogView::endOffset : LogView::lastStableOffset;
+        long stable = stableOf.applyAsLong(views.get(first));
         List<RecordBatch> reference = read(first, partition, start, views.get(first));
         List<?> expected = shown(ReadCommitted.visible(reference), start, stable, compacted);
         views.forEach((node, view) -> {
             String what = partition + " on " + node + " and on " + first;
             List<RecordBatch> batches = read(node, partition, start, view);
             expectEqual(
-what,
-List.of("end " + view.endOffset(), "stable " + Math.max(start, view.lastStableOffset())),
-List.of("end " + views.get(first).endOffset(), "stable " + Math.max(start, stable)));
+                    what,
+                    List.of("end " + view.endOffset(), "stable " + Math.max(start, stableOf.applyAsLong(view))),
+                    List.of("end " + views.get(first).endOffset(), "stable " + Math.max(start, stable)));
             expectEqual(what, shown(ReadCommitted.visible(batches), start, stable, compacted), expected);
             if (!compacted) {
                 expectEqual(what, batches, reference);

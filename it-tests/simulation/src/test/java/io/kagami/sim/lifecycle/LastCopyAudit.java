@@ -35,13 +35,11 @@ import org.apache.kafka.common.utils.Utils;
  * The reasons follow from what the source and the operator have done, and use none of the product's rules.
  *
  * <p>A wrong config that is reverted before Kagami shows a hold looks like DeleteRecords, so what it has deleted below
- * the group's offset counts as a purge. A config that was accepted once stays accepted. 
+ * the group's offset counts as a purge. A config that was accepted once stays accepted.
  */
 final class LastCopyAudit {
     private static final int FETCH_BYTES = 1 << 20;
     private static final int LEDGER_SECONDS = 30;
-
-
 
     /** What has become of a record or a topic. */
     enum Fate {
@@ -375,8 +373,6 @@ final class LastCopyAudit {
         }
         return rest;
     }
-
-
 
     /** Retention is no longer recognizable under other configs or by a slow clock, and a purge is not without the group's offset or after a change of the policy. */
     private void checkAlarms() {

@@ -2,7 +2,6 @@ package io.kagami.sim.mirror;
 
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.MirrorMessages.ListKeptRecordsResponse;
@@ -16,8 +15,6 @@ import io.kagami.protocol.status.MirrorOperation;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.source.Target;
-import io.kagami.sim.world.Node;
-import java.nio.file.Files;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.Uuid;
@@ -219,8 +216,8 @@ class AcceptTest extends KeptScenarios {
             world.awaitEqual();
             SourceLog old = onSource("t1");
             old.trim(2);
- world.awaitEqual();
- ok(world.operator.accept("t1"));
+            world.awaitEqual();
+            ok(world.operator.accept("t1"));
             world.source.create("t1", 1, Uuid.ZERO_UUID);
             onSource("t1").epochStarts.clear();
             onSource("t1").lead(old.leader, old.epoch - onSource("t1").epoch);
@@ -393,6 +390,4 @@ class AcceptTest extends KeptScenarios {
                     .hasSize(1);
         });
     }
-
-
 }

@@ -1,8 +1,5 @@
 package io.kagami.sim.mirror;
 
-import io.kagami.protocol.status.StatusCode;
-import org.apache.kafka.common.Uuid;
-import java.util.List;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,10 +7,12 @@ import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.status.KeptItem;
 import io.kagami.protocol.status.KeptItem.Expiry;
+import io.kagami.protocol.status.StatusCode;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
+import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -68,8 +67,8 @@ class KeptExpiryTest extends KeptScenarios {
             world.configs.putAll(configs);
             world.source.fetchVersion = 12;
             world.source.create("t1", 1, Uuid.ZERO_UUID);
-append("t1", 10);
-world.startMirror();
+            append("t1", 10);
+            world.startMirror();
             world.awaitEqual();
             world.run(10_000);
             onSource("t1").crash(2);
@@ -167,7 +166,9 @@ world.startMirror();
             deleteUnread("t2", 7);
             world.run(60_000);
             assertThat(isHeld("t1")).isTrue();
-            assertThat(kept().get(1).records()).as("the range has grown, and expires whole").isEqualTo(7);
+            assertThat(kept().get(1).records())
+                    .as("the range has grown, and expires whole")
+                    .isEqualTo(7);
             world.run(25_000);
             assertThat(kept()).isEmpty();
         });

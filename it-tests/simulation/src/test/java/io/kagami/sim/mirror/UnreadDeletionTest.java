@@ -1,7 +1,5 @@
 package io.kagami.sim.mirror;
 
-import io.kagami.sim.disk.DiskCall;
-import org.apache.kafka.common.record.internal.RecordBatch;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
@@ -10,15 +8,12 @@ import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.sync.configs.core.RetentionRules;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.status.KeptItem;
-import io.kagami.sim.world.NodeFiles;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import io.kagami.sim.disk.DiskCall;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
+import org.apache.kafka.common.record.internal.RecordBatch;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -70,13 +65,11 @@ class UnreadDeletionTest extends PartitionScenarios {
         world.await("the log start", () -> world.log(topic, 0).start() == offset);
     }
 
-
-
     private List<Long> salvagedOffsets() {
         return world.ledger().stream()
                 .filter(entry -> entry.salvaged() != null)
                 .flatMap(entry -> world.world.salvaged(entry).stream())
-.map(RecordBatch::baseOffset)
+                .map(RecordBatch::baseOffset)
                 .toList();
     }
 
@@ -399,7 +392,7 @@ class UnreadDeletionTest extends PartitionScenarios {
             LedgerEntry first = entries(LedgerEntry.Kind.UNREAD_DELETED).get(0);
             assertThat(first.action()).contains(GROUP).containsPattern("\\b6\\b");
             assertThat(world.world.salvaged(first))
-.extracting(RecordBatch::baseOffset)
+                    .extracting(RecordBatch::baseOffset)
                     .isEqualTo(LongStream.range(0, 10).boxed().toList());
             assertThat(entries(LedgerEntry.Kind.RETENTION_GAP))
                     .allMatch(gap -> first.salvaged().equals(gap.salvaged()));
@@ -480,6 +473,4 @@ class UnreadDeletionTest extends PartitionScenarios {
             assertThat(ranges(LedgerEntry.Kind.UNREAD_DELETED)).isEqualTo("0-7");
         });
     }
-
-
 }

@@ -1,7 +1,5 @@
 package io.kagami.sim.push;
 
-import io.kagami.sim.disk.DiskCall;
-import io.kagami.protocol.status.KeptItem.Cause;
 import static io.kagami.sim.mirror.Operator.ok;
 import static io.kagami.sim.mirror.TargetWorld.TOPIC;
 import static io.kagami.sim.push.PushWorld.simulate;
@@ -9,15 +7,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.ledger.Receipt;
+import io.kagami.protocol.status.KeptItem.Cause;
 import io.kagami.protocol.status.StatusCode;
-import io.kagami.sim.disk.SimFileSystem;
 import io.kagami.sim.mirror.ReplicaLog;
 import io.kagami.sim.push.EarlyOutage.Kind;
 import io.kagami.sim.world.Node;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
@@ -215,14 +210,16 @@ class CopyBackTest {
 
             assertThat(verification.findings())
                     .anyMatch(finding -> finding.notice().is(StatusCode.RESTORED_NOT_COMPARED));
-            assertThat(verification.ranges()).isNotEmpty().allSatisfy(range -> assertThat(range.endOffset())
-                    .isEqualTo(world.mirror
-                            .topic(TOPIC)
-                            .partition(range.partition())
-                            .mirroring()
-                            .copyBack()
-                            .original()
-                            .keptOffset()));
+            assertThat(verification.ranges())
+                    .isNotEmpty()
+                    .allSatisfy(range -> assertThat(range.endOffset())
+                            .isEqualTo(world.mirror
+                                    .topic(TOPIC)
+                                    .partition(range.partition())
+                                    .mirroring()
+                                    .copyBack()
+                                    .original()
+                                    .keptOffset()));
         });
     }
 
@@ -362,7 +359,7 @@ class CopyBackTest {
                 world.mirror.leader(TOPIC, 0).stop().join();
                 world.mirror.restartAll();
             }
-            
+
             outage.strike(Kind.TARGET_DOWN);
             outage.failOver();
         });

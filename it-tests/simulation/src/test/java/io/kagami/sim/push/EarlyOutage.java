@@ -1,32 +1,26 @@
 package io.kagami.sim.push;
 
-import io.kagami.mirror.ports.KeptRange;
 import static io.kagami.sim.mirror.Operator.ok;
 import static io.kagami.sim.mirror.TargetWorld.PARTITIONS;
 import static io.kagami.sim.mirror.TargetWorld.TOPIC;
 
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.ports.KeptRange;
 import io.kagami.mirror.push.core.Push;
 import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
-import io.kagami.sim.disk.SimFileSystem;
 import io.kagami.sim.mirror.ReplicaLog;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.Node;
 import io.kagami.sim.world.Violation;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
-import java.util.stream.Stream;
 
 /** The target fails after a handover, before Kagami has copied the pushed records back. */
 final class EarlyOutage {
@@ -173,9 +167,6 @@ final class EarlyOutage {
     void awaitNothingRetained() {
         world.mirror.await("the end of the retained ranges", () -> retained().isEmpty());
     }
-
-
-
 
     private static void require(boolean holds, Supplier<String> otherwise) {
         Violation.require(holds, Invariant.RETAINED_HANDOVER, otherwise);

@@ -39,7 +39,13 @@ class MovedRightsTest {
     private static final String STAYING = "t1";
 
     private static void simulate(Consumer<PushWorld> scenario) {
+        simulate(2_000, scenario);
+    }
+
+    private static void simulate(long syncIntervalMs, Consumer<PushWorld> scenario) {
         Map<String, String> settings = Map.of(
+                "mirror.metadata.refresh.interval.ms",
+                Long.toString(syncIntervalMs),
                 "authorizer.class.name",
                 "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
                 "super.users",
@@ -172,11 +178,11 @@ class MovedRightsTest {
 
     @Test
     void aHandoverRefusesATargetThatHasLostADenyForReaders() {
-        simulate(world -> {
+        // A periodic sync would drop the DENY on this cluster too.
+        simulate(600_000, world -> {
             Acl allow = prefixed(AclOperation.READ, ALLOW);
             move(world, false, allow, prefixed(AclOperation.READ, DENY));
-            // The handover must begin before the next periodic sync drops the DENY on this cluster too.
-            world.awaitPushed();
+
             world.source.acls = new DescribeAclsResponseData().setResources(AclMessages.resources(List.of(allow)));
 
             assertThat(refusal(world.operator.handOver(TOPIC, HANDOVER_MS))).contains(StatusCode.PUSH_TARGET_OPEN);

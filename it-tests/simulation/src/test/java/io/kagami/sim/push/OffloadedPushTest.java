@@ -1,22 +1,20 @@
 package io.kagami.sim.push;
 
-import java.util.List;
-import io.kagami.mirror.ports.KeptRange;
 import static io.kagami.sim.mirror.Operator.ok;
 import static io.kagami.sim.mirror.TargetWorld.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.BrokerAccess;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.ports.KeptRange;
 import io.kagami.mirror.ports.SavedRanges;
-import io.kagami.mirror.ports.SavedRanges.Located;
 import io.kagami.mirror.push.core.Push;
-import io.kagami.protocol.records.SalvageName;
 import io.kagami.sim.Seeds;
 import io.kagami.sim.bucket.SimBucket;
 import io.kagami.sim.runtime.Threshold;
 import io.kagami.sim.world.Node;
 import io.kagami.sim.world.World;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -45,7 +43,7 @@ class OffloadedPushTest {
                 seed -> World.run(seed, simulated -> {
                     simulated.scheduler().hooks().lower(Threshold.OBJECT_BYTES_MAX, 2_048);
                     simulated.scheduler().hooks().lower(Threshold.DOWNLOAD_BYTES_MAX, 1);
-bucket = new SimBucket(simulated);
+                    bucket = new SimBucket(simulated);
                     PushWorld world = new PushWorld(simulated, nodes, settings);
                     if (onceMirrored) {
                         world.mirrorTopic();
@@ -58,13 +56,15 @@ bucket = new SimBucket(simulated);
                     world.mirror.run(2_000);
                     long end = world.mirror.log(TOPIC, 0).end();
                     world.writer.produce(0);
-                    world.mirror.await("the eviction", () -> simulated.nodes().stream()
-                            .allMatch(node -> node.partitions()
-                                            .replica(TOPIC, 0)
-                                            .orElseThrow()
-                                            .view()
-                                            .localStartOffset()
-                                    >= end));
+                    world.mirror.await(
+                            "the eviction",
+                            () -> simulated.nodes().stream()
+                                    .allMatch(node -> node.partitions()
+                                                    .replica(TOPIC, 0)
+                                                    .orElseThrow()
+                                                    .view()
+                                                    .localStartOffset()
+                                            >= end));
                     ok(world.operator.push(TOPIC));
                     assertThat(world.awaitPushed()).isEmpty();
                     scenario.accept(world);
@@ -138,7 +138,11 @@ bucket = new SimBucket(simulated);
             SavedRanges saved = BrokerAccess.savedRanges(node.broker());
             node.process().call(() -> {
                 for (KeptRange range : ranges) {
-                    assertThat(saved.read(range.id(), 0).toCompletableFuture().join().hasRemaining()).isTrue();
+                    assertThat(saved.read(range.id(), 0)
+                                    .toCompletableFuture()
+                                    .join()
+                                    .hasRemaining())
+                            .isTrue();
                     saved.end(range.id()).toCompletableFuture().join();
                 }
                 return null;

@@ -15,7 +15,6 @@ import io.kagami.protocol.status.PushState;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.Seeds;
 import io.kagami.sim.client.RequestFailed;
-import io.kagami.sim.disk.SimFileSystem;
 import io.kagami.sim.mirror.Operator;
 import io.kagami.sim.mirror.ReplicaLog;
 import io.kagami.sim.mirror.TargetWorld;
@@ -24,10 +23,6 @@ import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.Node;
 import io.kagami.sim.world.Violation;
 import io.kagami.sim.world.World;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -198,7 +193,10 @@ final class PushWorld extends TargetWorld {
         Map<Long, SimpleRecord> records = new TreeMap<>();
         for (LedgerEntry entry : mirror.ledger()) {
             if (entry.kind() == LedgerEntry.Kind.TARGET_SALVAGED && entry.partition() == partition) {
-                simulated.salvaged(entry).forEach(batch -> batch.forEach(record -> records.put(record.offset(), new SimpleRecord(record))));
+                simulated
+                        .salvaged(entry)
+                        .forEach(batch ->
+                                batch.forEach(record -> records.put(record.offset(), new SimpleRecord(record))));
             }
         }
         return records;
@@ -366,8 +364,11 @@ final class PushWorld extends TargetWorld {
 
     private void requireMirrored() {
         source.logs(TOPIC).forEach(source::produce);
-        mirror.await("the copy back", () -> IntStream.range(0, PARTITIONS)
-                .allMatch(partition -> simulated.nodes().stream().allMatch(node -> isMirrored(node, partition))));
+        mirror.await(
+                "the copy back",
+                () -> IntStream.range(0, PARTITIONS)
+                        .allMatch(
+                                partition -> simulated.nodes().stream().allMatch(node -> isMirrored(node, partition))));
         require(
                 mirror.ledger().stream()
                         .allMatch(entry -> entry.kind() == LedgerEntry.Kind.TARGET_SALVAGED

@@ -102,8 +102,9 @@ class TargetSafetyTest {
             world.pushDrainedTopic();
             world.mirror.setTopicConfig(TOPIC, "segment.ms", "5000");
             var reverted = world.operator.async(() -> world.operator.handOver(TOPIC, 10_000));
-            world.mirror.await("the config", () -> "5000"
-                    .equals(world.source.configs.get(TOPIC).get("segment.ms")));
+            world.mirror.await(
+                    "the config",
+                    () -> "5000".equals(world.source.configs.get(TOPIC).get("segment.ms")));
             world.source.stopAll();
             assertThat(refusal(reverted.join())).contains(StatusCode.NOT_HANDED_OVER);
             world.mirror.setTopicConfig(TOPIC, "segment.ms", "6000");
@@ -200,8 +201,9 @@ class TargetSafetyTest {
                     world.source.create(TOPIC, 1);
                     world.source.intercept = (any, response) -> {
                         if (oneReplica && response instanceof MetadataResponseData metadata) {
-                            metadata.topics().forEach(topic -> topic.partitions()
-                                    .forEach(each -> each.setReplicaNodes(List.of(each.leaderId()))));
+                            metadata.topics()
+                                    .forEach(topic -> topic.partitions()
+                                            .forEach(each -> each.setReplicaNodes(List.of(each.leaderId()))));
                         }
                         return response;
                     };

@@ -214,12 +214,11 @@ public final class Target {
         if (fault == WriteFault.LATE || fault == WriteFault.VERY_LATE) {
             call.close().run();
         }
-        int delayMs =
-                switch (fault) {
-                    case SLOW, LATE -> source.env.random.nextInt(LATE_MS_MAX);
-                    case VERY_LATE -> VERY_LATE_MS_MIN + source.env.random.nextInt(LATE_MS_MAX);
-                    default -> 0;
-                };
+        int delayMs = switch (fault) {
+            case SLOW, LATE -> source.env.random.nextInt(LATE_MS_MAX);
+            case VERY_LATE -> VERY_LATE_MS_MIN + source.env.random.nextInt(LATE_MS_MAX);
+            default -> 0;
+        };
         delayed++;
         source.env.after(delayMs, () -> {
             delayed--;

@@ -264,10 +264,11 @@ record TargetApis(Source source, Target target, int self) {
         var body = new DeleteTopicsResponseData();
         request.topicNames().forEach(name -> body.responses().add(delete(name)));
         for (var row : request.topics()) {
-            Optional<String> name = Optional.ofNullable(row.name()).or(() -> source.topics.values().stream()
-                    .filter(topic -> topic.id.equals(row.topicId()))
-                    .map(topic -> topic.name)
-                    .findAny());
+            Optional<String> name = Optional.ofNullable(row.name())
+                    .or(() -> source.topics.values().stream()
+                            .filter(topic -> topic.id.equals(row.topicId()))
+                            .map(topic -> topic.name)
+                            .findAny());
             body.responses()
                     .add(name.map(this::delete)
                             .orElseGet(() -> new DeletableTopicResult().setErrorCode(Errors.UNKNOWN_TOPIC_ID.code()))

@@ -1,6 +1,5 @@
 package io.kagami.sim.undo;
 
-import io.kagami.sim.world.KeptCopies;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import io.kagami.sim.client.ReadCommitted;
@@ -10,6 +9,7 @@ import io.kagami.sim.source.Cleaner;
 import io.kagami.sim.source.ManagedTopic;
 import io.kagami.sim.source.Source;
 import io.kagami.sim.source.SourceLog;
+import io.kagami.sim.world.KeptCopies;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -221,7 +221,8 @@ final class ChangedTopic {
                                             partition, Records.LATEST, IsolationLevel.READ_COMMITTED)))));
         }
         KeptCopies kept = world.simulated.kept();
-        kept.rangesOf(name).forEach(range -> rows.addAll(rows(range.origin().partition(), ReadCommitted.visible(kept.of(range)))));
+        kept.rangesOf(name)
+                .forEach(range -> rows.addAll(rows(range.origin().partition(), ReadCommitted.visible(kept.of(range)))));
         return rows;
     }
 

@@ -1,12 +1,5 @@
 package io.kagami.sim.undo;
 
-import io.kagami.protocol.MirrorMessages.MirrorResponse;
-import org.apache.kafka.common.protocol.Errors;
-import io.kagami.mirror.core.Permit;
-import io.kagami.sim.world.NodeFiles;
-import io.kagami.sim.fault.Health;
-import io.kagami.sim.client.ReadCommitted;
-import org.apache.kafka.common.record.internal.SimpleRecord;
 import static io.kagami.sim.mirror.Operator.ok;
 import static io.kagami.sim.mirror.TargetWorld.TOPIC;
 import static io.kagami.sim.undo.UndoWorld.GROUP;
@@ -20,12 +13,16 @@ import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.ports.KeptRange;
 import io.kagami.protocol.MirrorMessages.ListKeptRecordsResponse;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.status.KeptItem;
 import io.kagami.protocol.status.KeptItem.Cause;
 import io.kagami.sim.bucket.Recovered;
 import io.kagami.sim.bucket.SimBucket;
+import io.kagami.sim.client.ReadCommitted;
+import io.kagami.sim.fault.Health;
 import io.kagami.sim.world.KeptCopies;
 import io.kagami.sim.world.Node;
+import io.kagami.sim.world.NodeFiles;
 import io.kagami.sim.world.World;
 import java.nio.file.Path;
 import java.util.List;
@@ -34,6 +31,8 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -55,12 +54,12 @@ class KeptRangesTest {
     private static Map<Long, SimpleRecord> keep(UndoWorld world, Cause cause) {
         Map<Long, SimpleRecord> before = world.onSource(0);
         long end = world.log(0).end;
-        switch (cause) {
+        return switch (cause) {
             case PURGED, UNREAD_DELETED -> {
                 // This offset is inside a batch.
                 purge(world, end - 1, cause == Cause.PURGED ? end : 0);
                 before.remove(end - 1);
-                return before;
+                yield before;
             }
             case UNDONE -> {
                 world.bucket.awaitPoint();
@@ -70,20 +69,20 @@ class KeptRangesTest {
                 world.settle();
                 Map<Long, SimpleRecord> later = world.onSource(0).tailMap(end, true);
                 ok(world.undo(timeMs));
-                return later;
+                yield later;
             }
             case DISCARDED -> {
                 ok(world.mirror.operator.stop(TOPIC));
                 world.applications.produce(TOPIC, 0);
                 Map<Long, SimpleRecord> written = world.onKagami(0).tailMap(end, true);
                 ok(world.mirror.operator.restore(TOPIC));
-                return written;
+                yield written;
             }
             default -> {
                 loseDuringCopyBack(world);
-                return before;
+                yield before;
             }
-        }
+        };
     }
 
     /** The topic is deleted, undone, and deleted again before any record has been mirrored back. */
@@ -97,7 +96,8 @@ class KeptRangesTest {
         world.deleteOnSource();
         world.mirror.run(SYNCS_MS);
         world.simulated.onImage(image -> {
-            if (image.topics().get(TOPIC).partition(0).mirroring().copiesBack() && world.source.topics.containsKey(TOPIC)) {
+            if (image.topics().get(TOPIC).partition(0).mirroring().copiesBack()
+                    && world.source.topics.containsKey(TOPIC)) {
                 world.source.logs(TOPIC).forEach(log -> {
                     log.hidden = log.understated.isEmpty() ? log.end : log.hidden;
                     log.understated.add(log.shown());
@@ -150,14 +150,17 @@ class KeptRangesTest {
                 assertThat(listed(world, cause)).isEqualTo(expected.size() + other);
                 loseDisk(world, node);
             }
-            world.simulated.nodes().forEach(node -> assertThat(on(world, node, cause)).isEqualTo(expected));
+            world.simulated
+                    .nodes()
+                    .forEach(node -> assertThat(on(world, node, cause)).isEqualTo(expected));
 
             world.bucket.awaitPoint();
             PointKey point = world.bucket.awaitPoint();
             world.simulated.nodes().forEach(Node::kill);
             Recovered copy = new Recovered(world.simulated, "copy", SimBucket.settings(2_000, 600_000)).open(point);
             assertThat(on(world, copy.node, cause)).isEqualTo(expected);
-            world.mirror.operator.via(copy.node, () -> assertThat(listed(world, cause)).isEqualTo(expected.size() + other));
+            world.mirror.operator.via(
+                    copy.node, () -> assertThat(listed(world, cause)).isEqualTo(expected.size() + other));
         });
     }
 
@@ -197,7 +200,9 @@ class KeptRangesTest {
             world.mirror.run(SYNCS_MS);
 
             assertThat(listed(world, Cause.PURGED)).isEqualTo(before.size());
-            world.simulated.nodes().forEach(node -> assertThat(on(world, node, Cause.PURGED)).isEqualTo(before));
+            world.simulated
+                    .nodes()
+                    .forEach(node -> assertThat(on(world, node, Cause.PURGED)).isEqualTo(before));
         });
     }
 
@@ -223,10 +228,17 @@ class KeptRangesTest {
         UndoWorld.simulate(1, world -> {
             world.mirrorTopic(Map.of());
             keep(world, Cause.PURGED);
-            String hidden = KeptLogs.topicOf(world.simulated.kept().ranges().getFirst().name());
+            String hidden =
+                    KeptLogs.topicOf(world.simulated.kept().ranges().getFirst().name());
 
-            assertThat(world.mirror.operator.cli("topics", "list", "--json").out()).contains(TOPIC).doesNotContain(hidden);
-            assertThat(world.mirror.operator.cli("topics", "delete", hidden, "--yes").exitCode()).isNotZero();
+            assertThat(world.mirror.operator.cli("topics", "list", "--json").out())
+                    .contains(TOPIC)
+                    .doesNotContain(hidden);
+            assertThat(world.mirror
+                            .operator
+                            .cli("topics", "delete", hidden, "--yes")
+                            .exitCode())
+                    .isNotZero();
             assertThat(world.simulated.kept().ranges()).hasSize(1);
         });
     }
@@ -260,7 +272,7 @@ class KeptRangesTest {
                 world.source.groups.commit(GROUP, TOPIC, 0, world.log(0).end, -1);
                 world.mirror.run(1_000);
                 world.log(0).trim(world.mirror.log(TOPIC, 0).end());
- assertThat(world.simulated.kept().ranges()).hasSizeLessThan(byTime ? 11 : 16);
+                assertThat(world.simulated.kept().ranges()).hasSizeLessThan(byTime ? 11 : 16);
             }
 
             assertThat(world.mirror.operator.kept(TOPIC).items())
@@ -300,10 +312,14 @@ class KeptRangesTest {
 
             for (Node node : world.simulated.nodes()) {
                 List<Path> segments = NodeFiles.below(node, Node.DATA).stream()
-                        .filter(file -> OwnTopics.isKept(file.getParent().getFileName().toString()) && file.toString().endsWith(".log"))
+                        .filter(file ->
+                                OwnTopics.isKept(file.getParent().getFileName().toString())
+                                        && file.toString().endsWith(".log"))
                         .toList();
                 assertThat(segments).hasSizeGreaterThan(5);
-                assertThat(segments).filteredOn(file -> NodeFiles.names(file) == 1).hasSize(1);
+                assertThat(segments)
+                        .filteredOn(file -> NodeFiles.names(file) == 1)
+                        .hasSize(1);
             }
         });
     }
@@ -363,7 +379,10 @@ class KeptRangesTest {
             Health.awaitRecovery(world.simulated);
 
             assertThat(listed(world, Cause.UNREAD_DELETED)).isEqualTo(expected.size());
-            world.simulated.nodes().forEach(node -> assertThat(on(world, node, Cause.UNREAD_DELETED)).isEqualTo(expected));
+            world.simulated
+                    .nodes()
+                    .forEach(node ->
+                            assertThat(on(world, node, Cause.UNREAD_DELETED)).isEqualTo(expected));
             if (changes < 0) {
                 ok(world.undo());
                 assertThat(world.snapshot().records()).isEqualTo(before);

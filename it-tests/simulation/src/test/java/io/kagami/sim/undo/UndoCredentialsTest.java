@@ -67,9 +67,11 @@ class UndoCredentialsTest {
             ok(world.undo(null, Permit.DRY_RUN));
 
             ok(world.undoDespite(null, () -> world.mirror.topic(TOPIC).role().isPushed(), () -> {
-                assertThat(storedCredentials(world)).singleElement().satisfies(stored -> assertThat(stored.values())
-                        .hasSize(nodes > 1 ? 1 : 2)
-                        .noneMatch(value -> value.contains("hunter2")));
+                assertThat(storedCredentials(world))
+                        .singleElement()
+                        .satisfies(stored -> assertThat(stored.values())
+                                .hasSize(nodes > 1 ? 1 : 2)
+                                .noneMatch(value -> value.contains("hunter2")));
                 world.mirror.crash(true);
             }));
 
@@ -89,9 +91,10 @@ class UndoCredentialsTest {
             world.denyWrites();
             world.useSourceConfig(ADMIN);
 
-            ok(world.undoDespite(null, () -> !world.mirror.topic(TOPIC).mirrored(), () -> assertThat(
-                            refusal(world.mirror.operator.push("t1")))
-                    .contains(StatusCode.PUSH_DENIED)));
+            ok(world.undoDespite(
+                    null,
+                    () -> !world.mirror.topic(TOPIC).mirrored(),
+                    () -> assertThat(refusal(world.mirror.operator.push("t1"))).contains(StatusCode.PUSH_DENIED)));
         });
     }
 

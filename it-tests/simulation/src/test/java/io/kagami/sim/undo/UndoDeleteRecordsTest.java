@@ -1,8 +1,5 @@
 package io.kagami.sim.undo;
 
-import io.kagami.sim.mirror.Operator;
-import io.kagami.protocol.PrivateApi;
-import org.junit.jupiter.params.provider.ValueSource;
 import static io.kagami.sim.mirror.Operator.ok;
 import static io.kagami.sim.mirror.TargetWorld.TOPIC;
 import static io.kagami.sim.mirror.TargetWorld.codes;
@@ -14,8 +11,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.status.KeptItem;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.sim.mirror.Operator;
 import io.kagami.sim.undo.UndoWorld.Snapshot;
 import java.util.Map;
 import java.util.TreeMap;
@@ -25,6 +24,7 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The undo of a DeleteRecords that the kept ranges or the point cover only in part. */
 class UndoDeleteRecordsTest {
@@ -168,8 +168,8 @@ class UndoDeleteRecordsTest {
             world.mirrorTopic(Map.of());
             world.source.groups.commit(GROUP, TOPIC, 1, world.log(1).end, -1);
             deleteRecords(world, 1);
- ok(world.mirror.operator.accept(TOPIC));
- deleteRecords(world, 0);
+            ok(world.mirror.operator.accept(TOPIC));
+            deleteRecords(world, 0);
 
             MirrorResponse preview = ok(world.undo(null, Permit.DRY_RUN));
 
@@ -198,5 +198,4 @@ class UndoDeleteRecordsTest {
             assertThat(world.keptCauses().isEmpty()).isEqualTo(named);
         });
     }
-
 }

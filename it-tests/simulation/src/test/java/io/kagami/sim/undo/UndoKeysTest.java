@@ -142,8 +142,9 @@ class UndoKeysTest {
                     .containsExactly(StatusCode.TAIL_KEYS_UNPLACED);
 
             Snapshot after = world.snapshot();
-            assertThat(after.records()).singleElement().satisfies(records -> assertThat(records)
-                    .hasSize(11));
+            assertThat(after.records())
+                    .singleElement()
+                    .satisfies(records -> assertThat(records).hasSize(11));
             assertThat(world.mirror.topic(TOPIC).mirrored()).isTrue();
         });
     }

@@ -1,8 +1,5 @@
 package io.kagami.sim.undo;
 
-import io.kagami.sim.disk.DiskCall;
-import io.kagami.mirror.ports.KeptRange;
-import io.kagami.broker.BrokerAccess;
 import static io.kagami.sim.mirror.Operator.ok;
 import static io.kagami.sim.mirror.TargetWorld.PARTITIONS;
 import static io.kagami.sim.mirror.TargetWorld.TOPIC;
@@ -13,8 +10,10 @@ import static io.kagami.sim.undo.UndoWorld.SYNCS_MS;
 import static io.kagami.sim.undo.UndoWorld.value;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.broker.BrokerAccess;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.ports.KeptRange;
 import io.kagami.protocol.MirrorMessages;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.status.StatusCode;
@@ -100,8 +99,9 @@ class UndoMistakesTest {
             Snapshot before = mirrored(world);
             world.deleteOnSource();
             world.source.create(TOPIC, partitions);
-            IntStream.range(0, partitions).forEach(partition -> IntStream.range(0, 2)
-                    .forEach(batch -> world.log(partition).put(world.keyless(), world.keyless())));
+            IntStream.range(0, partitions)
+                    .forEach(partition -> IntStream.range(0, 2)
+                            .forEach(batch -> world.log(partition).put(world.keyless(), world.keyless())));
             world.source.groups.commit(GROUP, TOPIC, partitions - 1, 2, -1);
             Snapshot newer = world.snapshot();
             world.mirror.run(SYNCS_MS);
@@ -143,8 +143,10 @@ class UndoMistakesTest {
             world.source.configs.get(TOPIC).put(key, wrong);
             if (key.equals("retention.ms")) {
                 world.log(0).trim(world.log(0).end);
-                world.mirror.await("the passed group", () -> world.mirror.ledger().stream()
-                        .anyMatch(entry -> entry.groups().containsKey(GROUP)));
+                world.mirror.await(
+                        "the passed group",
+                        () -> world.mirror.ledger().stream()
+                                .anyMatch(entry -> entry.groups().containsKey(GROUP)));
                 world.source.groups.commit(GROUP, TOPIC, 0, world.log(0).end, -1);
             } else {
                 world.log(0).history.remove(world.log(0).end - 2);
@@ -279,11 +281,11 @@ class UndoMistakesTest {
     private static void loseRanges(UndoWorld world) {
         Node node = world.simulated.node(1);
         List<KeptRange> ranges = world.simulated.kept().ranges();
-        node.process().call(() -> ranges.stream()
-                .map(range -> BrokerAccess.savedRanges(node.broker()).end(range.id()))
-                .toList());
+        node.process()
+                .call(() -> ranges.stream()
+                        .map(range -> BrokerAccess.savedRanges(node.broker()).end(range.id()))
+                        .toList());
     }
-
 
     @Test
     @Tag("full")
@@ -292,9 +294,9 @@ class UndoMistakesTest {
             mirrored(world);
             deleteRecords(world);
             Snapshot damaged = world.snapshot();
-            
-            MirrorResponse response = world.undoDespite(
-                    null, () -> !world.mirror.topic(TOPIC).mirrored(), () -> loseRanges(world));
+
+            MirrorResponse response =
+                    world.undoDespite(null, () -> !world.mirror.topic(TOPIC).mirrored(), () -> loseRanges(world));
             assertThat(refusal(response)).contains(StatusCode.UNDO_GIVEN_UP);
             assertThat(world.snapshot()).isEqualTo(damaged);
             assertThat(world.mirror.topic(TOPIC).mirrored()).isTrue();
@@ -308,11 +310,11 @@ class UndoMistakesTest {
             mirrored(world);
             deleteRecords(world);
             Snapshot damaged = world.snapshot();
-            
+
             world.timeoutMs = 1_000;
 
-            MirrorResponse response = world.undoDespite(
-                    null, () -> !world.mirror.topic(TOPIC).mirrored(), () -> loseRanges(world));
+            MirrorResponse response =
+                    world.undoDespite(null, () -> !world.mirror.topic(TOPIC).mirrored(), () -> loseRanges(world));
 
             assertThat(refusal(response)).containsExactly(StatusCode.UNDO_UNFINISHED);
             assertThat(world.mirror.operator.check("all").findings())

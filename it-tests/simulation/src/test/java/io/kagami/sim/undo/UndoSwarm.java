@@ -22,7 +22,6 @@ import io.kagami.sim.undo.ChangedTopic.State;
 import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.World;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
@@ -51,7 +50,6 @@ final class UndoSwarm {
     private static final int TICK_MS = 250;
     private static final int STORM_MS_MAX = 25_000;
     private static final List<Mistake> REMOVALS = List.copyOf(EnumSet.complementOf(EnumSet.of(Mistake.BAD_RECORDS)));
-
 
     /** What the default seeds must reach. */
     enum Reached {
@@ -93,7 +91,6 @@ final class UndoSwarm {
         this.mirror = world.mirror;
         this.reached = reached;
         this.faults = new Faults(simulated, kinds);
-        
     }
 
     /** Returns the hash of the run. */
@@ -224,7 +221,7 @@ final class UndoSwarm {
         Mistake mistake = REMOVALS.get(random.nextInt(REMOVALS.size()));
         // Kagami applies a policy that removes nothing from its log, which may be empty after a DeleteRecords.
         boolean judged = mistake != Mistake.POLICY || !incident.mistakes.contains(Mistake.DELETE_RECORDS);
-if (judged && incident.topic.make(mistake)) {
+        if (judged && incident.topic.make(mistake)) {
             note(incident.topic.name + " gets " + mistake);
             incident.mistakes.add(mistake);
             mirror.run(random.nextInt(8_000));
@@ -236,13 +233,14 @@ if (judged && incident.topic.make(mistake)) {
 
     /** Kagami has caught up with the topic, and would fail it over without a loss. */
     private void awaitStandby(ChangedTopic topic) {
-        mirror.await("the copy of " + topic.name, () -> IntStream.range(
-                        0, topic.logs().size())
-                .allMatch(partition -> mirror.state(topic.name, partition) != null
-                        && mirror.state(topic.name, partition).phase() == Phase.MIRRORING
-                        && mirror.log(topic.name, partition) != null
-                        && mirror.log(topic.name, partition).end()
-                                == topic.logs().get(partition).end));
+        mirror.await(
+                "the copy of " + topic.name,
+                () -> IntStream.range(0, topic.logs().size())
+                        .allMatch(partition -> mirror.state(topic.name, partition) != null
+                                && mirror.state(topic.name, partition).phase() == Phase.MIRRORING
+                                && mirror.log(topic.name, partition) != null
+                                && mirror.log(topic.name, partition).end()
+                                        == topic.logs().get(partition).end));
         List<MirrorFinding> errors = new ArrayList<>();
         boolean ready = topic.logs().isEmpty()
                 || world.poll(() -> attempt(() -> {

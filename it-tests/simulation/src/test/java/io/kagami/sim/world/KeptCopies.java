@@ -13,8 +13,6 @@ import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.records.KeptId;
 import io.kagami.protocol.records.PinnedRange;
 import java.io.IOException;
-import org.apache.kafka.common.record.internal.MemoryRecords;
-import org.apache.kafka.common.record.internal.RecordBatch;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,6 +25,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.RecordBatch;
 
 /** Reads kept ranges from the replicas' logs, and salvage files from the disks. It takes no simulated time, and uses none of the product's calls. */
 public final class KeptCopies {
@@ -53,7 +53,9 @@ public final class KeptCopies {
     }
 
     public List<KeptRange> rangesOf(String topic) {
-        return ranges().stream().filter(range -> range.origin().topic().equals(topic)).toList();
+        return ranges().stream()
+                .filter(range -> range.origin().topic().equals(topic))
+                .toList();
     }
 
     /** The batches of the entry's range or file, or of the range that the file has become. Empty if they are gone. */
@@ -65,10 +67,14 @@ public final class KeptCopies {
                     .flatMap(range -> of(range, id.fromOffset(), id.toOffset()).stream())
                     .toList();
         }
-        Path file = world.node(entry.salvaged().broker()).machine().files().getPath(entry.salvaged().path());
+        Path file = world.node(entry.salvaged().broker())
+                .machine()
+                .files()
+                .getPath(entry.salvaged().path());
         if (!Files.exists(file)) {
             return ranges().stream()
-                    .filter(range -> range.origin().topicId().equals(entry.topicId()) && range.origin().partition() == entry.partition())
+                    .filter(range -> range.origin().topicId().equals(entry.topicId())
+                            && range.origin().partition() == entry.partition())
                     .flatMap(range -> of(range, entry.firstOffset(), entry.lastOffset() + 1).stream())
                     .toList();
         }
@@ -79,7 +85,7 @@ public final class KeptCopies {
             bytes.position(pinned.header().remaining());
         });
         add(bytes, batches);
-        return batches;
+        return List.copyOf(batches);
     }
 
     public List<RecordBatch> of(KeptRange range) {
@@ -95,7 +101,8 @@ public final class KeptCopies {
         world.nodes().stream()
                 .filter(Node::ready)
                 .flatMap(node -> onNode(node, range).stream())
-                .max(Comparator.comparingLong(batches -> batches.isEmpty() ? -1 : batches.getLast().lastOffset()))
+                .max(Comparator.comparingLong(
+                        batches -> batches.isEmpty() ? -1 : batches.getLast().lastOffset()))
                 .ifPresent(batches -> lastRead.put(range.name(), batches));
         all.addAll(lastRead.getOrDefault(range.name(), List.of()));
 

@@ -111,5 +111,4 @@ public final class NodeFiles {
             throw new UncheckedIOException(e);
         }
     }
-
 }

@@ -1,9 +1,9 @@
 package io.kagami.sim.world;
 
-import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.BrokerAccess;
 import io.kagami.broker.metadata.core.BucketHead;
 import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.PartitionImage;
 import io.kagami.broker.mirror.shard.LedShards;
@@ -48,8 +48,11 @@ final class StepAudit {
         hooks.watch(Probe.ISR_PROPOSAL, (state, proposal) -> checkIsr((ReplicaState) state));
         hooks.watch(Probe.LOG_CHANGE, (log, none) -> checkProducersEnd((PartitionLog) log));
         hooks.watch(Probe.TRUNCATION, (log, none) -> checkProducers((PartitionLog) log));
-        hooks.watch(Probe.STATE_WRITE, (shard, outcome) -> running().ifPresent(node -> ((CompletionStage<?>) outcome)
-                .thenRun(() -> checkFlushed(node, (LedShards.Shard<?, ?>) shard))));
+        hooks.watch(
+                Probe.STATE_WRITE,
+                (shard, outcome) -> running()
+                        .ifPresent(node -> ((CompletionStage<?>) outcome)
+                                .thenRun(() -> checkFlushed(node, (LedShards.Shard<?, ?>) shard))));
     }
 
     private Optional<Node> running() {
@@ -104,7 +107,8 @@ final class StepAudit {
         if (head.isOffloaded() && highWatermark <= head.offloadedEnd()) {
             return;
         }
-        boolean risen = before != null && before.highWatermark() < highWatermark && !isStartOfRange(leader.id(), highWatermark);
+        boolean risen =
+                before != null && before.highWatermark() < highWatermark && !isStartOfRange(leader.id(), highWatermark);
         if (risen && before.leaderEpoch() == image.leaderEpoch()) {
             checkAcknowledged(state, leader);
         }

@@ -1,23 +1,17 @@
 package io.kagami.sim.world;
 
 import io.kagami.broker.bucket.format.BucketReader;
-import io.kagami.broker.bucket.format.PinnedLog;
 import io.kagami.broker.bucket.store.ObjectStore;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.partition.Partition;
 import io.kagami.protocol.ledger.LedgerEntry;
-import io.kagami.protocol.records.PinnedRange;
 import io.kagami.sim.net.Network;
 import io.kagami.sim.runtime.Scheduler;
 import io.netty.resolver.DefaultAddressResolverGroup;
-import java.io.IOException;
 import java.lang.reflect.Field;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
-import java.nio.ByteBuffer;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -28,7 +22,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.RecordBatch;
 
 /** The machines of one simulation. Everything that happens in it follows from the seed. */
@@ -36,8 +29,7 @@ public final class World {
     public static final long FLOOR_BYTES = 512 << 10;
     public static final String SELECTOR = "replica.selector.class";
 
- private final KeptCopies kept = new KeptCopies(this, () -> this.objects);
-
+    private final KeptCopies kept = new KeptCopies(this, () -> this.objects);
 
     private static final long START_MS = 60_000;
 

@@ -1,14 +1,13 @@
 package io.kagami.mirror.copy.align;
 
-import io.kagami.mirror.kept.core.FileRules;
-import io.kagami.protocol.status.KeptItem.Cause;
-import io.kagami.mirror.ports.KeptRange.Purpose;
 import static io.kagami.mirror.copy.align.Cancellable.ifCurrent;
 
 import io.kagami.log.core.Removal;
 import io.kagami.log.core.Removal.Extent;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.kept.core.FileRules;
+import io.kagami.mirror.ports.KeptRange.Purpose;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.status.DeletionCheck.Mistake;
@@ -16,6 +15,7 @@ import io.kagami.protocol.Printable;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.ledger.LedgerEntry.Kind;
 import io.kagami.protocol.ledger.Salvaged;
+import io.kagami.protocol.status.KeptItem.Cause;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -402,7 +402,8 @@ final class LogTruncator {
     private CompletionStage<Optional<Salvaged>> salvage(PartitionAlignment part, Plan plan, Position at) {
         Removal.Extent removed = at.extentOf(plan.removal());
         return mirror.config().salvage() && plan.salvages() && !removed.isEmpty()
-                ? mirror.local().salvage(part.id(), Purpose.of(plan.cause()), removed.startOffset(), removed.endOffset())
+                ? mirror.local()
+                        .salvage(part.id(), Purpose.of(plan.cause()), removed.startOffset(), removed.endOffset())
                 : CompletableFuture.completedFuture(Optional.empty());
     }
 

@@ -148,7 +148,10 @@ final class RetentionGaps {
     }
 
     private Optional<CopyBack> retained(Gap gap) {
-        return mirror.pushes().retained().pending(gap.id()).filter(found -> !found.holders().isEmpty());
+        return mirror.pushes()
+                .retained()
+                .pending(gap.id())
+                .filter(found -> !found.holders().isEmpty());
     }
 
     /** The topic keeps what its source deletes, so the log takes these records from the range that retains them. */
@@ -266,9 +269,12 @@ final class RetentionGaps {
                 gap.sourceStart(),
                 ~gap.sourceStart(),
                 cause.cause() + "; nothing was truncated on the destination");
-        planner.recordGap(gap.part(), gap.current(), entry, cause.cause(), () -> gap.part()
-                .owner()
-                .failed(Failure.permanent(cause)));
+        planner.recordGap(
+                gap.part(),
+                gap.current(),
+                entry,
+                cause.cause(),
+                () -> gap.part().owner().failed(Failure.permanent(cause)));
     }
 
     /** The destination may delete its records, as soon as no cut needs them. */

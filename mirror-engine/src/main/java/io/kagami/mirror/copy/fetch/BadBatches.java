@@ -93,7 +93,7 @@ final class BadBatches {
         fetchers.detach(part);
         mirror.onLoop(
                 mirror.local()
-                        .quarantine(part.id(), bad.firstOffset(), bad.nextOffset(),  ByteBuffer.wrap(bytes))
+                        .quarantine(part.id(), bad.firstOffset(), bad.nextOffset(), ByteBuffer.wrap(bytes))
                         .thenCompose(file -> mirror.ledger().add(entry(part, bad, text, file))),
                 entry -> {
                     part.assignment().resume();

@@ -1,8 +1,5 @@
 package io.kagami.mirror.copy.leader;
 
-import io.kagami.mirror.ports.LocalPartitions.Times;
-import io.kagami.protocol.status.KeptItem.Cause;
-import io.kagami.mirror.ports.KeptRange.Purpose;
 import io.kagami.log.LogView;
 import io.kagami.log.NotLocalException;
 import io.kagami.log.StaleViewException;
@@ -12,6 +9,8 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.copy.leader.CurrentOffsets.Groups;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.ports.KeptRange.Purpose;
+import io.kagami.mirror.ports.LocalPartitions.Times;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.EndOffsets;
 import io.kagami.mirror.source.SourceCluster;
@@ -23,6 +22,7 @@ import io.kagami.protocol.Causes;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.ledger.Salvaged;
+import io.kagami.protocol.status.KeptItem.Cause;
 import io.kagami.protocol.use.StreamsTopics;
 import java.util.Collections;
 import java.util.List;
@@ -275,12 +275,15 @@ public final class DeletionReview implements DeletionCheck {
 
         /** A new review would not do, because the passed groups have reset their offsets by then. */
         private CompletableFuture<Boolean> despiteOutage(Supplier<CompletableFuture<Boolean>> read) {
-            return flow.iterate(Optional.<Boolean>empty(), Optional::isPresent, unknown -> read.get()
-                            .thenApply(Optional::of)
-                            .exceptionallyCompose(failure -> Causes.of(failure) instanceof NotLocalException
-                                            || Causes.of(failure) instanceof StaleViewException
-                                    ? flow.delay(OUTAGE_RETRY_MS).thenApply(later -> unknown)
-                                    : CompletableFuture.failedFuture(failure)))
+            return flow.iterate(
+                            Optional.<Boolean>empty(),
+                            Optional::isPresent,
+                            unknown -> read.get()
+                                    .thenApply(Optional::of)
+                                    .exceptionallyCompose(failure -> Causes.of(failure) instanceof NotLocalException
+                                                    || Causes.of(failure) instanceof StaleViewException
+                                            ? flow.delay(OUTAGE_RETRY_MS).thenApply(later -> unknown)
+                                            : CompletableFuture.failedFuture(failure)))
                     .thenApply(Optional::orElseThrow);
         }
 
@@ -319,7 +322,7 @@ public final class DeletionReview implements DeletionCheck {
                     || isRepartitionTopic()
                     || configs.isDenied(id.topic())
                     || mirror.saved().lacksSpace()) {
-return CompletableFuture.completedFuture(false);
+                return CompletableFuture.completedFuture(false);
             }
             return losesRecordFrom(startOffset)
                     .thenCompose(loses -> loses && mirror.config().syncs().destructiveConfigs()
@@ -328,10 +331,12 @@ return CompletableFuture.completedFuture(false);
         }
 
         CompletableFuture<Void> keepPurge() {
-            return keepsPurge().thenCompose(keeps -> !keeps
+            return keepsPurge()
+                    .thenCompose(keeps -> !keeps
                             ? DONE
                             : flow.on(mirror.local().times(id, endOffset - 1))
-                                    .thenCompose(times -> salvage(purgeWith(times.map(Times::firstMs).orElse(-1L))))
+                                    .thenCompose(times -> salvage(
+                                            purgeWith(times.map(Times::firstMs).orElse(-1L))))
                                     .thenAccept(kept -> {}));
         }
 
@@ -349,7 +354,8 @@ return CompletableFuture.completedFuture(false);
                 throw new IllegalStateException(
                         mistake.cause() + ", and they can be salvaged only when all nodes are upgraded");
             }
-            return salvage(Purpose.of(Cause.UNREAD_DELETED)).thenCompose(file -> record(mistake.entry(mirror.executor().nowMs(), file)))
+            return salvage(Purpose.of(Cause.UNREAD_DELETED))
+                    .thenCompose(file -> record(mistake.entry(mirror.executor().nowMs(), file)))
                     .exceptionallyCompose(failure -> {
                         if (mirror.local().position(id).isEmpty()) {
                             return CompletableFuture.failedFuture(failure); // The next leader reviews the deletion.
@@ -367,9 +373,9 @@ return CompletableFuture.completedFuture(false);
             }
             // A hold needs an operator, so a brief failure of the bucket must not cause one.
             return flow.retry(PATIENCE_MS, this::requireStable)
-                    .thenCompose(
-                            stable -> flow.retry(view().isLocalFrom(startOffset) ? 0 : PATIENCE_MS, () -> mirror.local()
-                                    .salvage(id, purpose, startOffset, endOffset)));
+                    .thenCompose(stable -> flow.retry(
+                            view().isLocalFrom(startOffset) ? 0 : PATIENCE_MS,
+                            () -> mirror.local().salvage(id, purpose, startOffset, endOffset)));
         }
 
         private CompletableFuture<Void> requireStable() {

@@ -1,10 +1,9 @@
 package io.kagami.mirror.cut.leader;
 
-import io.kagami.mirror.Texts;
 import io.kagami.log.StorageFault;
-import io.kagami.protocol.Causes;
 import io.kagami.mirror.Failpoint;
 import io.kagami.mirror.LeaderContext;
+import io.kagami.mirror.Texts;
 import io.kagami.mirror.copy.align.Alignment;
 import io.kagami.mirror.copy.leader.LedPartition;
 import io.kagami.mirror.core.LastPosition;
@@ -14,6 +13,7 @@ import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.peer.LeaderEvents;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.protocol.Causes;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.Optional;
@@ -94,7 +94,8 @@ public final class CutSteps {
                 .thenRun(() -> Failpoint.reached("stop:cut-truncated"))
                 .exceptionallyCompose(failure -> {
                     // A full disk must neither hold up the failover nor cost the records that cannot be kept.
-                    if (!(Causes.of(failure) instanceof StorageFault) || !shared.mirror().saved().lacksSpace()) {
+                    if (!(Causes.of(failure) instanceof StorageFault)
+                            || !shared.mirror().saved().lacksSpace()) {
                         return CompletableFuture.failedFuture(failure);
                     }
                     cut = null;

@@ -1,7 +1,5 @@
 package io.kagami.mirror.failover.leader;
 
-import io.kagami.protocol.status.KeptItem.Cause;
-import io.kagami.mirror.ports.KeptRange.Purpose;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.log.LogView;
@@ -16,6 +14,7 @@ import io.kagami.mirror.cut.core.PartitionCut;
 import io.kagami.mirror.failover.leader.LogRefill.Source;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.peer.LeaderEvents;
+import io.kagami.mirror.ports.KeptRange.Purpose;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;
@@ -24,12 +23,12 @@ import io.kagami.mirror.undo.core.LogRewrite;
 import io.kagami.mirror.undo.core.LogRewrite.Prefix;
 import io.kagami.mirror.undo.core.LogRewrite.Rewind;
 import io.kagami.protocol.ledger.LedgerEntry;
+import io.kagami.protocol.status.KeptItem.Cause;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -99,7 +98,7 @@ final class UndoSteps {
 
     private CompletableFuture<Void> prepend(Prefix prefix, Position log) {
         part.note("restoring the deleted records");
-List<Source> sources = new ArrayList<>();
+        List<Source> sources = new ArrayList<>();
         for (int i = 0; i < prefix.files().size(); i++) {
             LogRewrite.SavedFile file = prefix.files().get(i);
 
@@ -152,9 +151,10 @@ List<Source> sources = new ArrayList<>();
         }
         return log.startOffset() <= point.startOffset()
                 ? completedFuture(true)
-                : refill.chunks().run(() -> refill.read(backup, log.startOffset() - 1)
-                        .thenApply(
-                                last -> last.hasRemaining() && BatchHeader.maxTimestamp(last, 0) < point.expiredMs()));
+                : refill.chunks()
+                        .run(() -> refill.read(backup, log.startOffset() - 1)
+                                .thenApply(last ->
+                                        last.hasRemaining() && BatchHeader.maxTimestamp(last, 0) < point.expiredMs()));
     }
 
     private CompletableFuture<Void> truncate(long endOffset, Position log) {
@@ -201,8 +201,9 @@ List<Source> sources = new ArrayList<>();
 
     /** The first retained offset. It is -1 unless an attempt was about to empty the log. */
     private CompletableFuture<Long> firstRetained() {
-        return refill.chunks().run(() -> refill.read(retained(), 0)
-                .thenApply(first -> first.hasRemaining() ? BatchHeader.baseOffset(first, 0) : -1L));
+        return refill.chunks()
+                .run(() -> refill.read(retained(), 0)
+                        .thenApply(first -> first.hasRemaining() ? BatchHeader.baseOffset(first, 0) : -1L));
     }
 
     private CompletableFuture<Void> rollBack() {

@@ -56,8 +56,9 @@ final class KeyPlacements {
             return RowCodec.encode(out -> out.int64(stopId)
                     .uuid(extent.sourceTopicId())
                     .list(extent.ends(), out::varlong)
-                    .list(placement.listed().entrySet(), key -> out.int64(key.getKey())
-                            .unsigned(key.getValue()))
+                    .list(
+                            placement.listed().entrySet(),
+                            key -> out.int64(key.getKey()).unsigned(key.getValue()))
                     .text(placement.hash() == null ? "" : placement.hash().name())
                     .flag(placement.stays()));
         }
@@ -165,8 +166,11 @@ final class KeyPlacements {
         }
         Survey next = new Survey(extent, run(topic, extent.sourceTopicId(), ranges));
         surveys.put(topic.topicId(), next);
-        next.outcome().whenComplete((outcome, failure) -> mirror.executor()
-                .after(failure == null ? REUSE_MS : Flow.RETRY_MS * 4, () -> surveys.remove(topic.topicId(), next)));
+        next.outcome()
+                .whenComplete((outcome, failure) -> mirror.executor()
+                        .after(
+                                failure == null ? REUSE_MS : Flow.RETRY_MS * 4,
+                                () -> surveys.remove(topic.topicId(), next)));
         return next.outcome();
     }
 
@@ -191,24 +195,32 @@ final class KeyPlacements {
 
     private CompletableFuture<Long> readNew(
             KeySurvey survey, MirrorPartition id, Uuid sourceTopicId, int partition, Range range) {
-        return flow.iterate(range.from(), next -> next >= range.to() || survey.isFull(), next -> flow.retry(
-                        RETRY_MS, () -> comparer.leader(id)
-                                .newKeys(
-                                        id, partition, new TailRange(0, sourceTopicId, 0, List.of(), next, range.to())))
-                .thenApply(step -> {
-                    survey.addNew(partition, step.keys());
-                    return step.nextOffset();
-                }));
+        return flow.iterate(
+                range.from(),
+                next -> next >= range.to() || survey.isFull(),
+                next -> flow.retry(
+                                RETRY_MS,
+                                () -> comparer.leader(id)
+                                        .newKeys(
+                                                id,
+                                                partition,
+                                                new TailRange(0, sourceTopicId, 0, List.of(), next, range.to())))
+                        .thenApply(step -> {
+                            survey.addNew(partition, step.keys());
+                            return step.nextOffset();
+                        }));
     }
 
     private CompletableFuture<OldKeyStep> readOld(KeySurvey survey, MirrorPartition id) {
         List<Long> wanted = survey.wanted();
-        return flow.iterate(new OldKeyStep(0, false, null), OldKeyStep::ended, last -> flow.retry(
-                        RETRY_MS, () -> comparer.leader(id).oldKeys(id, last.nextOffset(), wanted))
-                .thenApply(step -> {
-                    survey.addOld(id.partition(), step.keys());
-                    return step;
-                }));
+        return flow.iterate(
+                new OldKeyStep(0, false, null),
+                OldKeyStep::ended,
+                last -> flow.retry(RETRY_MS, () -> comparer.leader(id).oldKeys(id, last.nextOffset(), wanted))
+                        .thenApply(step -> {
+                            survey.addOld(id.partition(), step.keys());
+                            return step;
+                        }));
     }
 
     /** Deletes the placements of the stops that have ended. */

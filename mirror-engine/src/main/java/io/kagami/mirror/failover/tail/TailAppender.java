@@ -87,13 +87,15 @@ public final class TailAppender {
                 || ranges.stream().allMatch(range -> range.from() >= range.to())) {
             return completedFuture(KeyPlacement.STAY);
         }
-        return flow.retry(RETRY_MS, () -> rows.load().thenCompose(loaded -> {
-            boolean begun = rows.all().entrySet().stream()
-                    .anyMatch(row -> row.getKey().startsWith(topic.name() + "/")
-                            && row.getValue().stopId() == topic.desiredIndex()
-                            && row.getValue().sourceTopicId().equals(sourceTopicId));
-            return placements.of(topic, sourceTopicId, ranges, begun, dryRun);
-        }));
+        return flow.retry(
+                RETRY_MS,
+                () -> rows.load().thenCompose(loaded -> {
+                    boolean begun = rows.all().entrySet().stream()
+                            .anyMatch(row -> row.getKey().startsWith(topic.name() + "/")
+                                    && row.getValue().stopId() == topic.desiredIndex()
+                                    && row.getValue().sourceTopicId().equals(sourceTopicId));
+                    return placements.of(topic, sourceTopicId, ranges, begun, dryRun);
+                }));
     }
 
     /**
@@ -110,8 +112,10 @@ public final class TailAppender {
         List<MirrorPartition> logs = mirror.partitionsOf(topic);
         MirrorPartition home = logs.get(sourcePartition % logs.size());
         if (dryRun) {
-            return flow.retry(RETRY_MS, () -> comparer.leader(home)
-                    .appendTail(home, new Append(range, sourcePartition, -1, transactions, true, null)));
+            return flow.retry(
+                    RETRY_MS,
+                    () -> comparer.leader(home)
+                            .appendTail(home, new Append(range, sourcePartition, -1, transactions, true, null)));
         }
         String row = topic.name() + "/" + sourcePartition;
         KeyPlacement sent = placement.equals(KeyPlacement.STAY) ? null : placement;

@@ -144,26 +144,16 @@ public final class TailSalvage {
         Optional<Reading> registry = all.stream()
                 .filter(reading -> options.contains(Permit.APPEND) && hasUnsavedSchemas(reading))
                 .findFirst();
-<<<<<<< HEAD
-        return flow.each(
-                        all,
-                        PARTITIONS_AT_ONCE,
-                        reading -> registry.map(first -> completedFuture(held(reading, first)))
-                                .orElseGet(() -> save(reading, deadlineMs, options)))
-                .thenApply(progress -> {
-                    Map<String, List<Progress>> byTopic = new TreeMap<>();
-                    readings.keySet().forEach(name -> byTopic.put(name, new ArrayList<>()));
-                    for (int i = 0; i < all.size(); i++) {
-                        byTopic.get(all.get(i).key().topic()).add(progress.get(i));
-=======
         Flow.Gate partitions = new Flow.Gate(flow, PARTITIONS_AT_ONCE);
         Map<String, List<Progress>> byTopic = new TreeMap<>();
-        return flow.each(readings.keySet(), PARTITIONS_AT_ONCE, name -> registry.map(
-                                first -> completedFuture(readings.get(name).stream()
+        return flow.each(
+                        readings.keySet(),
+                        PARTITIONS_AT_ONCE,
+                        name -> registry.map(first -> completedFuture(readings.get(name).stream()
                                         .map(reading -> held(reading, first))
                                         .toList()))
-                        .orElseGet(() -> saveTopic(readings.get(name), partitions, deadlineMs, options))
-                        .thenAccept(progress -> byTopic.put(name, progress)))
+                                .orElseGet(() -> saveTopic(readings.get(name), partitions, deadlineMs, options))
+                                .thenAccept(progress -> byTopic.put(name, progress)))
                 .thenApply(saved -> byTopic);
     }
 
@@ -178,21 +168,26 @@ public final class TailSalvage {
                         return completedFuture(topic.stream()
                                 .map(reading -> new Progress(reading.tail(), 0, true, null))
                                 .toList());
->>>>>>> whole-undo
                     }
                     List<Progress> before = new ArrayList<>();
-                    return flow.each(topic, placement.moves() ? 1 : PARTITIONS_AT_ONCE, reading -> before.stream()
-                            // A key can be in several partitions of the source, so each waits until the one before it
-                            // is appended.
-                            .filter(earlier -> placement.moves() && (earlier.continues() || earlier.problem() != null))
-                            .findFirst()
-                            .map(earlier -> completedFuture(
-                                    new Progress(reading.tail(), 0, earlier.continues(), earlier.problem())))
-                            .orElseGet(() -> partitions.run(() -> save(reading, placement, deadlineMs, options)))
-                            .thenApply(progress -> {
-                                before.add(progress);
-                                return progress;
-                            }));
+                    return flow.each(
+                            topic,
+                            placement.moves() ? 1 : PARTITIONS_AT_ONCE,
+                            reading -> before.stream()
+                                    // A key can be in several partitions of the source, so each waits until the one
+                                    // before it
+                                    // is appended.
+                                    .filter(earlier ->
+                                            placement.moves() && (earlier.continues() || earlier.problem() != null))
+                                    .findFirst()
+                                    .map(earlier -> completedFuture(
+                                            new Progress(reading.tail(), 0, earlier.continues(), earlier.problem())))
+                                    .orElseGet(
+                                            () -> partitions.run(() -> save(reading, placement, deadlineMs, options)))
+                                    .thenApply(progress -> {
+                                        before.add(progress);
+                                        return progress;
+                                    }));
                 },
                 failure -> completedFuture(topic.stream()
                         .map(reading -> new Progress(

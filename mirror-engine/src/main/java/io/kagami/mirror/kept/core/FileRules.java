@@ -1,9 +1,9 @@
 package io.kagami.mirror.kept.core;
 
-import java.util.Comparator;
-import java.util.List;
 import io.kagami.protocol.ledger.LedgerEntry.Kind;
 import io.kagami.protocol.status.KeptItem.Cause;
+import java.util.Comparator;
+import java.util.List;
 
 /** What the ledger entries of saved records say about them. */
 public final class FileRules {
@@ -11,7 +11,10 @@ public final class FileRules {
 
     /** Several entries can name the same records. */
     public static Cause causeOf(List<Kind> kinds) {
-        return kinds.stream().map(FileRules::causeOf).max(Comparator.naturalOrder()).orElse(Cause.UNRECORDED);
+        return kinds.stream()
+                .map(FileRules::causeOf)
+                .max(Comparator.naturalOrder())
+                .orElse(Cause.UNRECORDED);
     }
 
     private static Cause causeOf(Kind kind) {
@@ -33,6 +36,4 @@ public final class FileRules {
                 ? acknowledged
                 : cause != Cause.DAMAGE && cause != Cause.UNRECORDED && cause != Cause.HANDOVER;
     }
-
-
 }

@@ -22,6 +22,8 @@ public record Inventory(
 
     /** Whether the survey would have found an item with this ID. */
     public boolean covers(String id) {
-        return Item.isSaved(id) ? hasAllFiles || Item.keptIdOf(id).isPresent() : !unknownTopics.contains(Item.topicOf(id));
+        return Item.isSaved(id)
+                ? hasAllFiles || Item.keptIdOf(id).isPresent()
+                : !unknownTopics.contains(Item.topicOf(id));
     }
 }

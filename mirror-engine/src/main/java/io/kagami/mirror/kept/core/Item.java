@@ -1,10 +1,10 @@
 package io.kagami.mirror.kept.core;
 
-import java.util.Optional;
-import io.kagami.protocol.records.KeptId;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.records.KeptId;
 import io.kagami.protocol.status.KeptItem.Cause;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 
@@ -29,7 +29,16 @@ public record Item(
     /** Separates the part of an ID that can change without restarting the item's expiry. */
     private static final String REVISION = "+";
 
-    public Item(String id, String topic, Uuid topicId, Cause cause, Amount amount, boolean undoable, boolean mayExpire, String detail, String obstacle) {
+    public Item(
+            String id,
+            String topic,
+            Uuid topicId,
+            Cause cause,
+            Amount amount,
+            boolean undoable,
+            boolean mayExpire,
+            String detail,
+            String obstacle) {
         this(id, topic, topicId, cause, amount, undoable, mayExpire, -1, detail, obstacle);
     }
 
@@ -95,7 +104,7 @@ public record Item(
 
     public Item with(Amount counted) {
         return new Item(id, topic, topicId, cause, counted, undoable, mayExpire, lifetimeMs, detail, obstacle);
- }
+    }
 
     /** Applies the state of the item's topic. It can only take abilities away, and the first obstacle stays. */
     public Item restrict(boolean canUndo, boolean canExpire, String otherObstacle) {
@@ -107,7 +116,7 @@ public record Item(
                 amount,
                 undoable && canUndo,
                 mayExpire && canExpire,
- lifetimeMs,
+                lifetimeMs,
                 detail,
                 obstacle == null ? otherObstacle : obstacle);
     }

@@ -138,15 +138,19 @@ final class HandoverGroups {
     CompletableFuture<Optional<Notice>> otherTypes() {
         Set<String> refused = new TreeSet<>();
         return peers.flow()
-                .retry(PushPeers.RETRY_MS, () -> read().thenCompose(groups -> peers.flow()
-                        .each(
-                                groups.keySet().stream()
-                                        .filter(group ->
-                                                !groups.get(group).offsets().isEmpty())
-                                        .toList(),
-                                GROUPS_AT_ONCE,
-                                group -> target.accepts(group, groups.get(group).isShare())
-                                        .thenApply(accepts -> accepts || refused.add(group)))))
+                .retry(
+                        PushPeers.RETRY_MS,
+                        () -> read().thenCompose(groups -> peers.flow()
+                                .each(
+                                        groups.keySet().stream()
+                                                .filter(group -> !groups.get(group)
+                                                        .offsets()
+                                                        .isEmpty())
+                                                .toList(),
+                                        GROUPS_AT_ONCE,
+                                        group -> target.accepts(
+                                                        group, groups.get(group).isShare())
+                                                .thenApply(accepts -> accepts || refused.add(group)))))
                 .thenApply(all -> PushResults.naming(StatusCode.HANDOVER_GROUP_TYPES, refused)
                         .findAny());
     }
@@ -175,8 +179,9 @@ final class HandoverGroups {
      * an offset changes meanwhile.
      */
     CompletableFuture<List<Notice>> commit(BooleanSupplier current) {
-        outcomes.values().forEach(outcome -> Stream.of(outcome.active(), outcome.stayed(), outcome.changed())
-                .forEach(Set::clear));
+        outcomes.values()
+                .forEach(outcome -> Stream.of(outcome.active(), outcome.stayed(), outcome.changed())
+                        .forEach(Set::clear));
         return readWithStartOffsets().thenCompose(groups -> {
             List<String> active = groups.keySet().stream()
                     .filter(group -> !groups.get(group).subscribed().isEmpty())
@@ -188,16 +193,19 @@ final class HandoverGroups {
             List<Notice> failures = new ArrayList<>();
             return rememberCommits(groups, current)
                     .thenCompose(stored -> peers.flow()
-                            .each(groups.keySet(), GROUPS_AT_ONCE, group -> commit(group, groups.get(group), current)
-                                    .exceptionally(failure -> {
-                                        // Only a refusal may be skipped; anything else is retried.
-                                        if (force && !TargetGroups.isRefusal(Causes.of(failure))) {
-                                            throw new CompletionException(Causes.of(failure));
-                                        }
-                                        failures.add(StatusCode.HANDOVER_COMMIT_FAILED.of(
-                                                Printable.of(group), Texts.reason(failure)));
-                                        return null;
-                                    })))
+                            .each(
+                                    groups.keySet(),
+                                    GROUPS_AT_ONCE,
+                                    group -> commit(group, groups.get(group), current)
+                                            .exceptionally(failure -> {
+                                                // Only a refusal may be skipped; anything else is retried.
+                                                if (force && !TargetGroups.isRefusal(Causes.of(failure))) {
+                                                    throw new CompletionException(Causes.of(failure));
+                                                }
+                                                failures.add(StatusCode.HANDOVER_COMMIT_FAILED.of(
+                                                        Printable.of(group), Texts.reason(failure)));
+                                                return null;
+                                            })))
                     .thenCompose(committed -> configs.copy(groups, current))
                     .thenCompose(copied -> read())
                     .thenApply(again -> {
@@ -213,8 +221,11 @@ final class HandoverGroups {
 
     private CompletableFuture<?> decide(Map<String, Standing> groups) {
         intended.clear();
-        return peers.flow().each(groups.keySet(), GROUPS_AT_ONCE, group -> changes(group, groups.get(group))
-                .exceptionallyCompose(HandoverGroups::noneIfRefused));
+        return peers.flow()
+                .each(
+                        groups.keySet(),
+                        GROUPS_AT_ONCE,
+                        group -> changes(group, groups.get(group)).exceptionallyCompose(HandoverGroups::noneIfRefused));
     }
 
     /** A later attempt must tell these commits from those of somebody else. */
@@ -253,16 +264,23 @@ final class HandoverGroups {
     /** Finds the {@link #notices} of a commit, and changes nothing. */
     CompletableFuture<?> preview() {
         return peers.flow()
-                .retry(PushPeers.RETRY_MS, () -> readWithStartOffsets().thenCompose(groups -> peers.flow()
-                        .each(groups.keySet(), GROUPS_AT_ONCE, group -> changes(group, groups.get(group))
-                                .exceptionallyCompose(HandoverGroups::noneIfRefused)
-                                .thenAcceptBoth(
-                                        target.hasMembers(group), (changes, members) -> changes.keySet().stream()
-                                                .filter(at -> members)
-                                                .forEach(at -> outcome(at.topic())
-                                                        .activeOnTarget()
-                                                        .add(group))))
-                        .thenCompose(done -> configs.copy(groups, () -> false))));
+                .retry(
+                        PushPeers.RETRY_MS,
+                        () -> readWithStartOffsets()
+                                .thenCompose(groups -> peers.flow()
+                                        .each(
+                                                groups.keySet(),
+                                                GROUPS_AT_ONCE,
+                                                group -> changes(group, groups.get(group))
+                                                        .exceptionallyCompose(HandoverGroups::noneIfRefused)
+                                                        .thenAcceptBoth(
+                                                                target.hasMembers(group),
+                                                                (changes, members) -> changes.keySet().stream()
+                                                                        .filter(at -> members)
+                                                                        .forEach(at -> outcome(at.topic())
+                                                                                .activeOnTarget()
+                                                                                .add(group))))
+                                        .thenCompose(done -> configs.copy(groups, () -> false))));
     }
 
     private static <T> CompletableFuture<Map<PartitionName, T>> noneIfRefused(Throwable failure) {
@@ -316,9 +334,10 @@ final class HandoverGroups {
                 .toList();
         return missing.isEmpty()
                 ? completedFuture(missing)
-                : target.subscriptions(group).thenApply(subscribed -> missing.stream()
-                        .filter(at -> !subscribed.contains(at.topic()))
-                        .toList());
+                : target.subscriptions(group)
+                        .thenApply(subscribed -> missing.stream()
+                                .filter(at -> !subscribed.contains(at.topic()))
+                                .toList());
     }
 
     private Map<PartitionName, GroupPosition> changedOffsets(
@@ -476,19 +495,26 @@ final class HandoverGroups {
     /** The offsets that the target has now. The groups whose offsets differ from this cluster's are added to {@code different}. */
     CompletableFuture<List<Receipt.GroupReceipt>> onTarget(Set<String> different) {
         List<Receipt.GroupReceipt> rows = new ArrayList<>();
-        return read().thenCompose(groups -> peers.flow().each(groups.keySet(), GROUPS_AT_ONCE, group -> target.offsets(
-                                group,
-                                groups.get(group).isShare(),
-                                groups.get(group).offsets().keySet())
-                        .exceptionallyCompose(HandoverGroups::noneIfRefused)
-                        .thenAccept(found -> groups.get(group).offsets().forEach((at, own) -> {
-                            if (found.containsKey(at)) {
-                                rows.add(new Receipt.GroupReceipt(group, at.partition(), found.get(at), 0, null));
-                            }
-                            if (found.getOrDefault(at, -1L) != own.offset()) {
-                                different.add(group);
-                            }
-                        }))))
+        return read().thenCompose(groups -> peers.flow()
+                        .each(
+                                groups.keySet(),
+                                GROUPS_AT_ONCE,
+                                group -> target.offsets(
+                                                group,
+                                                groups.get(group).isShare(),
+                                                groups.get(group).offsets().keySet())
+                                        .exceptionallyCompose(HandoverGroups::noneIfRefused)
+                                        .thenAccept(found -> groups.get(group)
+                                                .offsets()
+                                                .forEach((at, own) -> {
+                                                    if (found.containsKey(at)) {
+                                                        rows.add(new Receipt.GroupReceipt(
+                                                                group, at.partition(), found.get(at), 0, null));
+                                                    }
+                                                    if (found.getOrDefault(at, -1L) != own.offset()) {
+                                                        different.add(group);
+                                                    }
+                                                }))))
                 .thenApply(all -> rows);
     }
 }

@@ -159,15 +159,17 @@ record PushPeers(
         if (!topic.role().isMirrored() || !mirror.cluster().supports(Feature.FORMAT_11)) {
             return completedFuture(null);
         }
-        return flow().retry(RETRY_MS, () -> flow().within(
+        return flow().retry(
                         RETRY_MS,
-                        flow().on(nodes.on(
-                                        mirror.leadership().coordinator(topic.mirror()),
-                                        CoordinatorCalls.class,
-                                        topic.mirror(),
-                                        WORK_TIMEOUT_MS)
-                                .awaitOffsets(topic.name())),
-                        null));
+                        () -> flow().within(
+                                        RETRY_MS,
+                                        flow().on(nodes.on(
+                                                        mirror.leadership().coordinator(topic.mirror()),
+                                                        CoordinatorCalls.class,
+                                                        topic.mirror(),
+                                                        WORK_TIMEOUT_MS)
+                                                .awaitOffsets(topic.name())),
+                                        null));
     }
 
     /** Names what somebody else has set on the target during the push. */
@@ -291,8 +293,10 @@ record PushPeers(
 
     /** For a push that no longer writes: waits until its leaders have released it, or their last writes must have landed. */
     CompletableFuture<?> awaitRelease(String topic) {
-        return await(PushProgress.FENCE_MS, () -> mirror.pushed(topic).stream()
-                .flatMap(found -> found.push().partitions().stream())
-                .allMatch(partition -> partition.owner() == PushProgress.NO_OWNER));
+        return await(
+                PushProgress.FENCE_MS,
+                () -> mirror.pushed(topic).stream()
+                        .flatMap(found -> found.push().partitions().stream())
+                        .allMatch(partition -> partition.owner() == PushProgress.NO_OWNER));
     }
 }

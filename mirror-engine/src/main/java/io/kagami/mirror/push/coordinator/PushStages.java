@@ -169,12 +169,17 @@ final class PushStages {
 
     /** It also runs after a recover and a reverted handover, when somebody else may have set an override. */
     private CompletableFuture<Void> setConfigs(PushedTopic topic) {
-        return unlessDeleted(topic, existing -> grow(topic, existing).thenCompose(found -> peers.forTopic(topic.name())
-                .topics()
-                .configs(topic.name(), found.controller())
-                .thenCompose(configs ->
-                        peers.forTopic(topic.name()).trial(found, configs).messageBytes(peers.configs(topic)))
-                .thenCompose(messageBytes -> apply(topic, found, configs -> forPush(topic, configs, messageBytes)))));
+        return unlessDeleted(
+                topic,
+                existing -> grow(topic, existing)
+                        .thenCompose(found -> peers.forTopic(topic.name())
+                                .topics()
+                                .configs(topic.name(), found.controller())
+                                .thenCompose(configs -> peers.forTopic(topic.name())
+                                        .trial(found, configs)
+                                        .messageBytes(peers.configs(topic)))
+                                .thenCompose(messageBytes ->
+                                        apply(topic, found, configs -> forPush(topic, configs, messageBytes)))));
     }
 
     private Map<String, String> forPush(PushedTopic topic, TargetConfigs configs, long messageBytes) {
@@ -207,10 +212,12 @@ final class PushStages {
     /** A topic that no broker has any more has no configs to change, and its partitions' leaders fail the push. One broker alone may have outdated metadata. */
     private CompletableFuture<Void> unlessDeleted(
             PushedTopic topic, Function<TargetTopics.Topic, CompletableFuture<Void>> change) {
-        return peers.topics().describe(topic.name()).thenCompose(found -> peers.topics()
-                .isDeleted(found, topic.push().target().topicId())
-                .thenCompose(deleted ->
-                        deleted ? completedFuture(null) : change.apply(PushPeers.requireTarget(topic, found))));
+        return peers.topics()
+                .describe(topic.name())
+                .thenCompose(found -> peers.topics()
+                        .isDeleted(found, topic.push().target().topicId())
+                        .thenCompose(deleted ->
+                                deleted ? completedFuture(null) : change.apply(PushPeers.requireTarget(topic, found))));
     }
 
     /** If the handover is reverted meanwhile, the push's configs are set only after these. */
@@ -221,9 +228,12 @@ final class PushStages {
         }
         PushConfigs checked = peers.configs(topic);
         return peers.targetOf(topic)
-                .thenCompose(found -> apply(topic, found, configs -> new ConfigChanges(
-                                checked, peers.memory(topic.name()).carriedOver())
-                        .afterHandover(configs)))
+                .thenCompose(found -> apply(
+                        topic,
+                        found,
+                        configs -> new ConfigChanges(
+                                        checked, peers.memory(topic.name()).carriedOver())
+                                .afterHandover(configs)))
                 .whenComplete((restored, failure) -> {
                     busy.remove(topic.name());
                     advance(topic.name());

@@ -118,14 +118,16 @@ final class Sweeps {
 
     /** A follower that catches up would refuse a fetch that exceeds the small segments, and would not roll its own. */
     private CompletableFuture<Void> requireInSync(PushedTopic topic) {
-        return new TargetReplicas(peers.client()).partitions(topic.name()).thenAccept(partitions -> partitions.stream()
-                .filter(each -> !each.isrNodes().containsAll(each.replicaNodes()))
-                .findFirst()
-                .ifPresent(each -> {
-                    throw new Refused(
-                            Errors.NOT_ENOUGH_REPLICAS.code(),
-                            "a replica of the target's partition " + each.partitionIndex() + " is not in sync");
-                }));
+        return new TargetReplicas(peers.client())
+                .partitions(topic.name())
+                .thenAccept(partitions -> partitions.stream()
+                        .filter(each -> !each.isrNodes().containsAll(each.replicaNodes()))
+                        .findFirst()
+                        .ifPresent(each -> {
+                            throw new Refused(
+                                    Errors.NOT_ENOUGH_REPLICAS.code(),
+                                    "a replica of the target's partition " + each.partitionIndex() + " is not in sync");
+                        }));
     }
 
     private boolean timesOut(PushedTopic topic) {

@@ -122,24 +122,26 @@ public final class UndoTarget {
         ConfigTrial trial = new ConfigTrial(peers.topics(), topic, local.partitions(), template);
         Map<String, String> retention = retention(template.configs(), own);
         PushConfigs sweeping = new PushConfigs(last, PushConfigs.sealBytes(last));
-        return new TargetCleaner(peers).obstacle(trial, sweeping, true).thenCompose(noFillers -> peers.outlook(
-                        local, id -> 0, retention, noFillers.isEmpty() ? last.compactionLagMs() : -1)
-                .thenCompose(outlook -> {
-                    refuse(outlook.unfilledGaps(last, noFillers.orElse(null))
-                            .filter(cause -> !acceptsMarkers)
-                            .or(() -> outlook.excess(last))
-                            .or(() -> outlook.oversize(last))
-                            .or(() -> outlook.overflow(last)));
-                    return trial.run(
-                            (noFillers.isEmpty() ? sweeping : new PushConfigs(last, 0)).after(outlook.traces()));
-                })
-                .thenCompose(fits -> peers.flow()
-                        .each(
-                                peers.mirror().partitionsOf(local),
-                                PushPeers.PARTITIONS_AT_ONCE,
-                                id -> peers.atLeader(
-                                        id, leader -> leader.estimate(id, retention, noFillers.isEmpty()))))
-                .thenApply(costs -> costs.stream().reduce(PushCost.NONE, PushCost::plus)));
+        return new TargetCleaner(peers)
+                .obstacle(trial, sweeping, true)
+                .thenCompose(noFillers -> peers.outlook(
+                                local, id -> 0, retention, noFillers.isEmpty() ? last.compactionLagMs() : -1)
+                        .thenCompose(outlook -> {
+                            refuse(outlook.unfilledGaps(last, noFillers.orElse(null))
+                                    .filter(cause -> !acceptsMarkers)
+                                    .or(() -> outlook.excess(last))
+                                    .or(() -> outlook.oversize(last))
+                                    .or(() -> outlook.overflow(last)));
+                            return trial.run((noFillers.isEmpty() ? sweeping : new PushConfigs(last, 0))
+                                    .after(outlook.traces()));
+                        })
+                        .thenCompose(fits -> peers.flow()
+                                .each(
+                                        peers.mirror().partitionsOf(local),
+                                        PushPeers.PARTITIONS_AT_ONCE,
+                                        id -> peers.atLeader(
+                                                id, leader -> leader.estimate(id, retention, noFillers.isEmpty()))))
+                        .thenApply(costs -> costs.stream().reduce(PushCost.NONE, PushCost::plus)));
     }
 
     /** What the source's topic has before the push changes its configs. Throws a {@link Halt} if the source has too few brokers. */
@@ -184,7 +186,7 @@ public final class UndoTarget {
         Map<String, String> limits = new TreeMap<>(Map.of("cleanup.policy", own.value("cleanup.policy")));
         RETENTION.forEach(
                 key -> limits.put(key, shorter.contains(key) ? target.values().get(key) : "-1"));
-        return limits;
+        return Collections.unmodifiableMap(limits);
     }
 
     /** Of the configs by which the source removes more, those that an undo cannot tolerate. The copy-back restores what retention removes. */
@@ -199,14 +201,17 @@ public final class UndoTarget {
                         ? peers.readers().of(state.topic()).thenAccept(readers -> active.addAll(readers.active()))
                         : completedFuture(null))
                 .thenCompose(listed -> groups(local))
-                .thenCompose(
-                        groups -> peers.flow().each(groups.keySet(), PushPeers.GROUPS_AT_ONCE, group -> peers.groups()
-                                .hasMembers(group)
-                                .thenApply(members -> (members
-                                                || !groups.get(group)
-                                                        .subscribed()
-                                                        .isEmpty())
-                                        && active.add(group))))
+                .thenCompose(groups -> peers.flow()
+                        .each(
+                                groups.keySet(),
+                                PushPeers.GROUPS_AT_ONCE,
+                                group -> peers.groups()
+                                        .hasMembers(group)
+                                        .thenApply(members -> (members
+                                                        || !groups.get(group)
+                                                                .subscribed()
+                                                                .isEmpty())
+                                                && active.add(group))))
                 .thenApply(all -> active);
     }
 

@@ -174,10 +174,11 @@ public record FinalConfigs(TargetConfigs original, DestinationConfigs local, boo
     /** The values that a handover carries over, and that delete records which the target has kept. */
     public Map<String, String> destructiveChanges() {
         Map<String, String> destructive = new TreeMap<>();
-        original.values().forEach((key, before) -> carriedOver(key)
-                .filter(value -> ConfigRules.loss(key, before, value) != null
-                        || (key.equals(POLICY) && !original.isCompacted() && isCompacted()))
-                .ifPresent(value -> destructive.put(key, value)));
+        original.values()
+                .forEach((key, before) -> carriedOver(key)
+                        .filter(value -> ConfigRules.loss(key, before, value) != null
+                                || (key.equals(POLICY) && !original.isCompacted() && isCompacted()))
+                        .ifPresent(value -> destructive.put(key, value)));
         return destructive;
     }
 

@@ -257,9 +257,12 @@ final class PushConnection {
                         : context.logs().highWatermarks(connection, partitions);
         return written.thenCombine(ends, (response, endOffsets) -> {
             Map<PartitionName, Short> errors = new HashMap<>();
-            response.markers().forEach(marker -> marker.topics().forEach(topic -> topic.partitions()
-                    .forEach(each ->
-                            errors.put(new PartitionName(topic.name(), each.partitionIndex()), each.errorCode()))));
+            response.markers()
+                    .forEach(marker -> marker.topics()
+                            .forEach(topic -> topic.partitions()
+                                    .forEach(each -> errors.put(
+                                            new PartitionName(topic.name(), each.partitionIndex()),
+                                            each.errorCode()))));
             return sent -> {
                 short error = TargetLogs.require(errors, sent.writer().at());
                 if (error == Errors.CLUSTER_AUTHORIZATION_FAILED.code()) {

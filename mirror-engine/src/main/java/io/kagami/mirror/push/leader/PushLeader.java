@@ -119,9 +119,10 @@ public final class PushLeader implements PushCalls {
                 .toList();
         parts.forEach(PartitionPush::advance);
         return context.flow()
-                .iterate(false, any -> parts.stream().allMatch(PartitionPush::isReleased), waiting -> context.flow()
-                        .delay(RELEASE_POLL_MS)
-                        .thenApply(later -> false));
+                .iterate(
+                        false,
+                        any -> parts.stream().allMatch(PartitionPush::isReleased),
+                        waiting -> context.flow().delay(RELEASE_POLL_MS).thenApply(later -> false));
     }
 
     private void tick() {
@@ -213,12 +214,14 @@ public final class PushLeader implements PushCalls {
     public CompletionStage<NewKeyStep> newKeys(MirrorPartition partition, int sourcePartition, TailRange range) {
         SourceKey key = new SourceKey(partition.topic(), range.sourceTopicId(), sourcePartition);
         int partitions = context.partitionsOf(partition);
-        return context.client().metadata(partition.topic()).thenCompose(leaders -> context.comparer()
-                .read(
-                        key,
-                        range.fromOffset(),
-                        range.toOffset(),
-                        read -> completedFuture(KeyScans.ofNew(read, range.fromOffset(), partitions))));
+        return context.client()
+                .metadata(partition.topic())
+                .thenCompose(leaders -> context.comparer()
+                        .read(
+                                key,
+                                range.fromOffset(),
+                                range.toOffset(),
+                                read -> completedFuture(KeyScans.ofNew(read, range.fromOffset(), partitions))));
     }
 
     @Override

@@ -200,13 +200,16 @@ final class PushWriter {
                 return encoder.read(now, from, Math.min(wanted, bytes), limits, filling.apply(now));
             }));
         } else if (cancelWait == null) {
-            cancelWait = context.mirror().local().onCommit(owner.id(), log.highWatermark(), () -> context.flow()
-                    .loop()
-                    .post(() -> {
-                        cancelWait = null;
-                        owner.lookAhead();
-                        pump();
-                    }));
+            cancelWait = context.mirror()
+                    .local()
+                    .onCommit(
+                            owner.id(),
+                            log.highWatermark(),
+                            () -> context.flow().loop().post(() -> {
+                                cancelWait = null;
+                                owner.lookAhead();
+                                pump();
+                            }));
         }
     }
 

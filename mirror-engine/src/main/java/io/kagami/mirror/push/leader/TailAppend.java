@@ -69,8 +69,9 @@ record TailAppend(PushContext context, MirrorPartition id, Append request) {
     private CompletableFuture<AppendStep> findEarlierAttempt() {
         long from = request.range().fromOffset();
         short tag = tag();
-        return context.flow().on(context.mirror().local().force(id)).thenCompose(committed -> context.flow()
-                .on(context.scan(id, request.scanOffset(), log -> {
+        return context.flow()
+                .on(context.mirror().local().force(id))
+                .thenCompose(committed -> context.flow().on(context.scan(id, request.scanOffset(), log -> {
                     AtomicLong next = new AtomicLong(from);
                     AtomicLong records = new AtomicLong();
                     new LogHeaders()

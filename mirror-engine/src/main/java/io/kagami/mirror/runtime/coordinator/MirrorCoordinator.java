@@ -1,6 +1,5 @@
 package io.kagami.mirror.runtime.coordinator;
 
-import io.kagami.mirror.core.Feature;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -10,6 +9,7 @@ import io.kagami.mirror.copy.lag.LagMemory;
 import io.kagami.mirror.copy.start.Discovery;
 import io.kagami.mirror.copy.start.StartCommand;
 import io.kagami.mirror.copy.start.TopicStarter;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.SourceCommit;

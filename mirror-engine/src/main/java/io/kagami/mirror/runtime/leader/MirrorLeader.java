@@ -1,9 +1,8 @@
 package io.kagami.mirror.runtime.leader;
 
-import io.kagami.log.core.Removal;
-import io.kagami.protocol.platform.Tasks;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.kagami.log.core.Removal;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.copy.align.Alignment;
@@ -50,6 +49,7 @@ import io.kagami.mirror.status.RetentionCheck;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.status.StopReport;
 import io.kagami.mirror.status.TruncationPreview;
+import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -336,10 +336,13 @@ public final class MirrorLeader implements LeaderCalls {
     public CompletionStage<Map<String, Set<Long>>> transactionalProducers(List<MirrorPartition> ids) {
         Map<String, Set<Long>> byTopic = new TreeMap<>();
         return mirror.flow()
-                .each(ids, REPORTS_IN_FLIGHT, id -> mirror.flow()
-                        .on(mirror.local().transactionalProducers(id))
-                        .thenApply(producers -> byTopic.computeIfAbsent(id.topic(), topic -> new TreeSet<>())
-                                .addAll(producers)))
+                .each(
+                        ids,
+                        REPORTS_IN_FLIGHT,
+                        id -> mirror.flow()
+                                .on(mirror.local().transactionalProducers(id))
+                                .thenApply(producers -> byTopic.computeIfAbsent(id.topic(), topic -> new TreeSet<>())
+                                        .addAll(producers)))
                 .thenApply(all -> byTopic);
     }
 
@@ -451,8 +454,9 @@ public final class MirrorLeader implements LeaderCalls {
             Topic topic, List<MirrorPartition> ids, Set<Permit> permits, List<KnownCommon.Memory> sourceMemory) {
         List<Integer> numbers = ids.stream().map(MirrorPartition::partition).toList();
         return Stages.branch(
-                shared.source().sharedMetadata(List.of(topic.name())).thenCompose(metadata -> mirror.flow()
-                        .each(ids, Integer.MAX_VALUE, mirror.journal()::load)),
+                shared.source()
+                        .sharedMetadata(List.of(topic.name()))
+                        .thenCompose(metadata -> mirror.flow().each(ids, Integer.MAX_VALUE, mirror.journal()::load)),
                 loaded -> shared.alignment().preview(topic, numbers, permits, sourceMemory),
                 failure -> completedFuture(
                         TruncationPreview.failed("the logs cannot be compared: " + Texts.reason(failure))));

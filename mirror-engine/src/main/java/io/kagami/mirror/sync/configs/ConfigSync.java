@@ -506,7 +506,7 @@ public final class ConfigSync {
             if (accept) {
                 changes.putAll(release(topic, new HeldRecords(true, true)));
             }
-            return changes;
+            return Collections.unmodifiableMap(changes);
         }
 
         private Map<String, String> placeholders(DestinationConfigs destination) {

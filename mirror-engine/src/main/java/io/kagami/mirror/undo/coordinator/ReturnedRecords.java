@@ -2,8 +2,8 @@ package io.kagami.mirror.undo.coordinator;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.kagami.mirror.Texts;
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
 import io.kagami.mirror.ports.KeptRange;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.undo.core.LogRewrite;
@@ -31,7 +31,8 @@ record ReturnedRecords(MirrorContext mirror, String topic, UndoPlan plan) {
                                 plan.rewrites().keySet().stream()
                                         .flatMap(partition -> mirror
                                                 .saved()
-                                                .keptOf(new MirrorPartition(mirror.name(), topic, plan.topicId(), partition))
+                                                .keptOf(new MirrorPartition(
+                                                        mirror.name(), topic, plan.topicId(), partition))
                                                 .stream())
                                         .filter(range -> range.cause().isPurge())
                                         .toList(),
@@ -54,7 +55,8 @@ record ReturnedRecords(MirrorContext mirror, String topic, UndoPlan plan) {
 
     /** Purged records from after the point are among those that the undo has removed, so no later undo may return them. */
     private CompletionStage<Void> settleByPoint(KeptRange range) {
-        LogRewrite.Rewind point = plan.rewrites().get(range.origin().partition()).rewind();
+        LogRewrite.Rewind point =
+                plan.rewrites().get(range.origin().partition()).rewind();
         if (point == null || range.begunAtMs() > point.beganAtMs() || range.toOffset() <= point.startOffset()) {
             return completedFuture(null);
         }

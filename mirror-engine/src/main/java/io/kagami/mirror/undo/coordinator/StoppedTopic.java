@@ -62,8 +62,8 @@ record StoppedTopic(UndoContext context, LocalTopic topic) {
                         : context.retry(
                                 () -> context.mirror().cluster().configs().alter(topic.name(), configs)))
                 .thenCompose(altered -> positions())
-                .thenCompose(
-                        ends -> context.retry(() -> context.statuses(topic).thenCompose(statuses -> new GroupRewind(
+                .thenCompose(ends -> context.retry(() -> context.statuses(topic)
+                        .thenCompose(statuses -> new GroupRewind(
                                         context,
                                         topic,
                                         TopicReview.offsetTargets(topic.name(), plan(), statuses, ends, own, past))
@@ -92,15 +92,20 @@ record StoppedTopic(UndoContext context, LocalTopic topic) {
                                                 plan().mirroredEnds().get(partition))))
                                 .toList());
                     }
-                    return context.place(topic, source, false).thenCompose(placement -> context.flow()
-                            .each(
-                                    partitions,
-                                    // The partitions that share a log here take turns.
-                                    placement.moves() || source.logs().size() > topic.partitions()
-                                            ? 1
-                                            : UndoContext.TOPICS_AT_ONCE,
-                                    partition -> append(
-                                            source, partition, from.applyAsLong(partition), placement, onAppended)));
+                    return context.place(topic, source, false)
+                            .thenCompose(placement -> context.flow()
+                                    .each(
+                                            partitions,
+                                            // The partitions that share a log here take turns.
+                                            placement.moves() || source.logs().size() > topic.partitions()
+                                                    ? 1
+                                                    : UndoContext.TOPICS_AT_ONCE,
+                                            partition -> append(
+                                                    source,
+                                                    partition,
+                                                    from.applyAsLong(partition),
+                                                    placement,
+                                                    onAppended)));
                 })
                 .thenCompose(ranges ->
                         store(plan -> plan.with(new SavedTarget(source.topic().id(), ranges, !plan.hasPoint()))));
@@ -111,19 +116,27 @@ record StoppedTopic(UndoContext context, LocalTopic topic) {
         TargetLog log = source.logs().get(partition);
         long to = log.endOffset();
         return context.flow()
-                .iterate(from, next -> next >= to || log.isEmpty(), next -> context.appender()
-                        .step(
-                                topic,
-                                partition,
-                                new TailRange(
-                                        topic.desiredIndex(), source.topic().id(), from, List.of(), next, to),
-                                placement,
-                                Transactions.APPEND,
-                                false)
-                        .thenApply(step -> {
-                            onAppended.accept(step.records());
-                            return step.nextOffset();
-                        }))
+                .iterate(
+                        from,
+                        next -> next >= to || log.isEmpty(),
+                        next -> context.appender()
+                                .step(
+                                        topic,
+                                        partition,
+                                        new TailRange(
+                                                topic.desiredIndex(),
+                                                source.topic().id(),
+                                                from,
+                                                List.of(),
+                                                next,
+                                                to),
+                                        placement,
+                                        Transactions.APPEND,
+                                        false)
+                                .thenApply(step -> {
+                                    onAppended.accept(step.records());
+                                    return step.nextOffset();
+                                }))
                 .thenApply(end -> new SavedTarget.Range(Math.min(from, to), to));
     }
 }

@@ -87,7 +87,9 @@ final class StoredUnits {
     void put(String operationId, String unit, Wait waiting) {
         if (isSupported()) {
             mirror.whenDone(
-                    rows.put(Map.of(unit, new Row(operationId, unit, waiting))), stored -> {}, failure -> LOG.atWarn()
+                    rows.put(Map.of(unit, new Row(operationId, unit, waiting))),
+                    stored -> {},
+                    failure -> LOG.atWarn()
                             .addKeyValue("mirror", mirror.name())
                             .addKeyValue("reason", Texts.reason(failure))
                             .log("Cannot store for how long an undo has waited"));

@@ -1,10 +1,5 @@
 package io.kagami.mirror.undo.coordinator;
 
-import java.util.stream.Stream;
-import io.kagami.protocol.status.KeptItem.Cause;
-import io.kagami.protocol.ledger.Salvaged;
-import io.kagami.mirror.ports.MirrorPartition;
-import io.kagami.mirror.undo.core.LogRewrite.Piece;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.SourceLoss;
@@ -12,6 +7,7 @@ import io.kagami.mirror.failover.stop.core.StopRules;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPartitions.Position;
+import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.push.coordinator.UndoTarget;
 import io.kagami.mirror.push.core.SavedTarget;
 import io.kagami.mirror.status.PartitionStatus;
@@ -21,21 +17,24 @@ import io.kagami.mirror.sync.configs.core.EffectiveConfigs;
 import io.kagami.mirror.sync.configs.core.HeldRecords;
 import io.kagami.mirror.sync.configs.core.RetentionRules;
 import io.kagami.mirror.undo.core.LogRewrite;
+import io.kagami.mirror.undo.core.LogRewrite.Piece;
 import io.kagami.mirror.undo.core.LogRewrite.Prefix;
 import io.kagami.mirror.undo.core.LogRewrite.SavedFile;
 import io.kagami.mirror.undo.core.Mistake;
 import io.kagami.mirror.undo.core.OffsetTargets;
 import io.kagami.mirror.undo.core.UndoPlan;
 import io.kagami.protocol.ledger.LedgerEntry;
+import io.kagami.protocol.ledger.Salvaged;
+import io.kagami.protocol.status.KeptItem.Cause;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * What the undo of one mirrored topic would do, from one look at both clusters. It changes nothing. Its methods throw a {@link Halt} for what no
@@ -75,9 +74,9 @@ record TopicReview(
                 all.stream()
                         .filter(entry -> entry.topicId().equals(topic.topicId()))
                         .toList(),
- past,
- named);
- }
+                past,
+                named);
+    }
 
     private Position log(int partition) {
         return statuses.get(partition).log().orElseThrow();
@@ -108,7 +107,9 @@ record TopicReview(
     private boolean hasHeldConfig() {
         DestinationConfigs own = configs();
         return HeldRecords.marked(own).any()
-                || own.heldBy(EffectiveConfigs.of(source.configs().values(), source.configs().overridden())).any();
+                || own.heldBy(EffectiveConfigs.of(
+                                source.configs().values(), source.configs().overridden()))
+                        .any();
     }
 
     private static boolean isKept(PartitionStatus status) {
@@ -140,19 +141,23 @@ record TopicReview(
                         range.toOffset(),
                         range.cause() == Cause.UNREAD_DELETED));
         Stream<Piece> files = deletions.stream()
-                .filter(entry -> entry.partition() == id.partition() && entry.salvaged() != null && entry.salvaged().keptId().isEmpty())
+                .filter(entry -> entry.partition() == id.partition()
+                        && entry.salvaged() != null
+                        && entry.salvaged().keptId().isEmpty())
                 .map(entry -> new Piece(
-                        new SavedFile(entry.salvaged().broker(), entry.salvaged().path(), entry.firstOffset()),
+                        new SavedFile(
+                                entry.salvaged().broker(), entry.salvaged().path(), entry.firstOffset()),
                         entry.lastOffset() + 1,
                         true));
         return Stream.concat(ranges, files)
-                .filter(piece -> piece.file().startOffset() < log(id.partition()).startOffset())
+                .filter(piece ->
+                        piece.file().startOffset() < log(id.partition()).startOffset())
                 .toList();
     }
 
     UndoPlan plan(long toTimeMs) {
         Map<Integer, LogRewrite> rewrites = new TreeMap<>();
- Map<Integer, Prefix> prefixes = prefixes();
+        Map<Integer, Prefix> prefixes = prefixes();
         for (int partition = 0; partition < topic.partitions(); partition++) {
             int number = partition;
             past.map(state -> LogRewrite.of(state.rewind(topic.name(), number)))

@@ -82,11 +82,12 @@ record UndoContext(
 
     /** Empty if the topic has no plan. */
     Optional<UndoPlan.Position> position(String name) {
-        return plans.get(name).map(plan -> mirror.cluster()
-                .topic(name)
-                .filter(topic -> mirror.name().equals(topic.mirror()))
-                .map(topic -> plan.position(topic.topicId(), topic.desiredIndex(), topic.role()))
-                .orElse(UndoPlan.Position.SUPERSEDED));
+        return plans.get(name)
+                .map(plan -> mirror.cluster()
+                        .topic(name)
+                        .filter(topic -> mirror.name().equals(topic.mirror()))
+                        .map(topic -> plan.position(topic.topicId(), topic.desiredIndex(), topic.role()))
+                        .orElse(UndoPlan.Position.SUPERSEDED));
     }
 
     /** Whether an undo has stopped the topic, and has not handed it over yet. */

@@ -44,11 +44,14 @@ final class UndoNotes {
 
     /** Takes the result of a step. */
     void add(TopicResult result) {
-        notices.computeIfPresent(result.topic(), (name, earlier) -> Stream.concat(
-                        earlier.stream(), result.causes().stream().filter(cause -> PASSED_ON.stream()
-                                .anyMatch(cause::is)))
-                .distinct()
-                .toList());
+        notices.computeIfPresent(
+                result.topic(),
+                (name, earlier) -> Stream.concat(
+                                earlier.stream(),
+                                result.causes().stream()
+                                        .filter(cause -> PASSED_ON.stream().anyMatch(cause::is)))
+                        .distinct()
+                        .toList());
     }
 
     /** Returns the topic's sum. */

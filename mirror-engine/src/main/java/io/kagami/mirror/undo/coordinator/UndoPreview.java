@@ -58,14 +58,15 @@ record UndoPreview(UndoContext context, TopicReview review, UndoPlan plan) {
                                 StatusCode.UNDO_TO_POINT.of(
                                         Times.format(review.past().get().timeMs()), count.records()),
                                 count))
-                        : restored().thenApply(count -> counted(
-                                        StatusCode.UNDO_RESTORES.of(
-                                                review.mistake()
-                                                        .orElse(Mistake.DELETE_RECORDS)
-                                                        .phrase(),
-                                                count.records()),
-                                        count)
-                                .with("cause", review.mistake().orElse(Mistake.DELETE_RECORDS))))
+                        : restored()
+                                .thenApply(count -> counted(
+                                                StatusCode.UNDO_RESTORES.of(
+                                                        review.mistake()
+                                                                .orElse(Mistake.DELETE_RECORDS)
+                                                                .phrase(),
+                                                        count.records()),
+                                                count)
+                                        .with("cause", review.mistake().orElse(Mistake.DELETE_RECORDS))))
                 .thenAccept(notices::add)
                 .thenCompose(counted -> new GroupRewind(context, topic(), review.offsetTargets(plan)).preview())
                 .thenAccept(groups -> notices.addAll(TopicResults.naming(StatusCode.UNDO_REWINDS, groups)))

@@ -199,12 +199,14 @@ final class UndoProgress {
     private CompletableFuture<List<TopicResult>> follow(OperationRequest request) {
 
         return context.flow()
-                .iterate(Optional.<MirrorResponse>empty(), Optional::isPresent, running -> context.retry(
-                                () -> context.submit().apply(request))
-                        .thenApply(status -> {
-                            show(status.waitingFor() == null ? null : detailOf(status.waitingFor()));
-                            return Optional.ofNullable(status.result());
-                        }))
+                .iterate(
+                        Optional.<MirrorResponse>empty(),
+                        Optional::isPresent,
+                        running -> context.retry(() -> context.submit().apply(request))
+                                .thenApply(status -> {
+                                    show(status.waitingFor() == null ? null : detailOf(status.waitingFor()));
+                                    return Optional.ofNullable(status.result());
+                                }))
                 .thenApply(ended -> {
                     MirrorResponse result = ended.orElseThrow();
                     show(null);

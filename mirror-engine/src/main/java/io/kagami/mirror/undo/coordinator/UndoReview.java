@@ -124,9 +124,13 @@ final class UndoReview {
                 .thenCompose(producers -> Stages.accept(
                         context.flow().on(mirror.points().find(mirror.name(), names, request.toTimeMs())),
                         point -> {
-                            past = PastState.of(mirror, point, names.stream().anyMatch(name -> !producers
-                                    .getOrDefault(name, Set.of())
-                                    .isEmpty()));
+                            past = PastState.of(
+                                    mirror,
+                                    point,
+                                    names.stream()
+                                            .anyMatch(name -> !producers
+                                                    .getOrDefault(name, Set.of())
+                                                    .isEmpty()));
                             names.forEach(
                                     name -> sharing(name, names, producers).ifPresent(cause -> refuse(name, cause)));
                         },
@@ -140,13 +144,14 @@ final class UndoReview {
     private CompletableFuture<?> refuseReversals(List<String> names) {
         return past == null || has(Permit.FORCE)
                 ? completedFuture(null)
-                : context.retry(mirror.ledger()::entriesWithFiles).thenAccept(entries -> entries.stream()
-                        .map(LossLedger.FileEntry::entry)
-                        .filter(entry -> names.contains(entry.topic()) && past.reverses(entry))
-                        .forEach(entry -> refuse(
-                                entry.topic(),
-                                StatusCode.UNDO_REVERSES_UNDO.of(
-                                        Times.format(past.timeMs()), Times.format(entry.timeMs())))));
+                : context.retry(mirror.ledger()::entriesWithFiles)
+                        .thenAccept(entries -> entries.stream()
+                                .map(LossLedger.FileEntry::entry)
+                                .filter(entry -> names.contains(entry.topic()) && past.reverses(entry))
+                                .forEach(entry -> refuse(
+                                        entry.topic(),
+                                        StatusCode.UNDO_REVERSES_UNDO.of(
+                                                Times.format(past.timeMs()), Times.format(entry.timeMs())))));
     }
 
     private Optional<Notice> sharing(String name, List<String> selected, Map<String, Set<Long>> producers) {
@@ -194,9 +199,17 @@ final class UndoReview {
                             refusal(name).ifPresent(cause -> {
                                 throw new Halt(cause);
                             });
-                            return context.target().read(topic).thenCompose(source -> context.statuses(topic)
-                                    .thenApply(statuses -> new TopicReview(
-                                            context, topic, source, statuses, List.of(), Optional.ofNullable(past), !request.unnamedTopics().contains(name))));
+                            return context.target()
+                                    .read(topic)
+                                    .thenCompose(source -> context.statuses(topic)
+                                            .thenApply(statuses -> new TopicReview(
+                                                    context,
+                                                    topic,
+                                                    source,
+                                                    statuses,
+                                                    List.of(),
+                                                    Optional.ofNullable(past),
+                                                    !request.unnamedTopics().contains(name))));
                         }))
                 .thenApply(found -> found.stream().flatMap(Optional::stream).toList());
     }

@@ -68,8 +68,9 @@ final class UndoRun {
     /** Never fails. */
     CompletableFuture<List<TopicResult>> run() {
         List<String> names = operation.request().selection().topics();
-        return context.retry(() -> context.plans().load().thenCompose(loaded -> context.units()
-                        .load()))
+        return context.retry(() -> context.plans()
+                        .load()
+                        .thenCompose(loaded -> context.units().load()))
                 .thenCompose(loaded ->
                         operation.request().isDryRun() ? completedFuture(null) : progress.awaitRunningSteps(names))
                 .thenCompose(ended -> review.admit(

@@ -61,11 +61,13 @@ record UndoTies(UndoContext context, OperationRequest request) {
         return context.retry(() -> context.leaders().transactionalProducers(mirrored))
                 .thenAccept(producers -> producers.forEach(
                         (name, ids) -> ids.forEach(id -> ties.get(name).add(new Producer(id)))))
-                .thenCompose(
-                        added -> context.flow().each(ties.keySet(), UndoContext.TOPICS_AT_ONCE, name -> context.retry(
-                                        () -> context.target().groups(context.topic(name)))
-                                .thenAccept(groups -> groups.keySet()
-                                        .forEach(id -> ties.get(name).add(new Group(id))))))
+                .thenCompose(added -> context.flow()
+                        .each(
+                                ties.keySet(),
+                                UndoContext.TOPICS_AT_ONCE,
+                                name -> context.retry(() -> context.target().groups(context.topic(name)))
+                                        .thenAccept(groups -> groups.keySet()
+                                                .forEach(id -> ties.get(name).add(new Group(id))))))
                 .thenApply(added -> divide(ties));
     }
 

@@ -80,9 +80,11 @@ final class UndoUnit {
         List<String> mirrored =
                 topics.stream().filter(review.notices()::containsKey).toList();
         progress.begin(Step.WAIT);
-        return progress.await(false, () -> review.look(mirrored)
-                        .thenApply(this::requirePossible)
-                        .thenCompose(this::obstacle))
+        return progress.await(
+                        false,
+                        () -> review.look(mirrored)
+                                .thenApply(this::requirePossible)
+                                .thenCompose(this::obstacle))
                 .thenCompose(quiet -> mirrored.isEmpty()
                         ? completedFuture(null)
                         : context.syncs().now(mirrored))
@@ -92,13 +94,15 @@ final class UndoUnit {
                         .each(reviews, UndoContext.TOPICS_AT_ONCE, review::requirePlaces)
                         .thenApply(placed -> reviews))
                 .thenCompose(this::stop)
-                .thenCompose(recorded -> progress.await(true, () -> context.leaders()
-                        .statuses(at(Position.STOPPING))
-                        .thenApply(statuses -> at(Position.STOPPING).isEmpty()
-                                ? Optional.empty()
-                                : Optional.of(StopRules.waitingFor(statuses.all())
-                                        .map(UndoProgress::detailOf)
-                                        .orElse("the partitions are being released")))));
+                .thenCompose(recorded -> progress.await(
+                        true,
+                        () -> context.leaders()
+                                .statuses(at(Position.STOPPING))
+                                .thenApply(statuses -> at(Position.STOPPING).isEmpty()
+                                        ? Optional.empty()
+                                        : Optional.of(StopRules.waitingFor(statuses.all())
+                                                .map(UndoProgress::detailOf)
+                                                .orElse("the partitions are being released")))));
     }
 
     private List<TopicReview> requirePossible(List<TopicReview> reviews) {
@@ -119,10 +123,13 @@ final class UndoUnit {
 
     private CompletableFuture<Optional<String>> obstacle(List<TopicReview> reviews) {
         return context.flow()
-                .each(reviews, UndoContext.TOPICS_AT_ONCE, each -> applications
-                        .users(each.topic(), each.source())
-                        .thenApply(users -> users.or(
-                                () -> each.obstacle().map(reason -> each.topic().name() + ": " + reason))))
+                .each(
+                        reviews,
+                        UndoContext.TOPICS_AT_ONCE,
+                        each -> applications
+                                .users(each.topic(), each.source())
+                                .thenApply(users -> users.or(() -> each.obstacle()
+                                        .map(reason -> each.topic().name() + ": " + reason))))
                 .thenApply(UndoUnit::joined);
     }
 
@@ -198,8 +205,12 @@ final class UndoUnit {
         Map<String, List<String>> byPoint = in(Stage.PLANNED).stream()
                 .collect(Collectors.groupingBy(
                         name -> context.plans().get(name).orElseThrow().point(), TreeMap::new, Collectors.toList()));
-        return context.flow().each(byPoint.entrySet(), 1, together -> past(together.getKey(), together.getValue())
-                .thenCompose(past -> prepare(together.getValue(), past)));
+        return context.flow()
+                .each(
+                        byPoint.entrySet(),
+                        1,
+                        together -> past(together.getKey(), together.getValue())
+                                .thenCompose(past -> prepare(together.getValue(), past)));
     }
 
     private CompletableFuture<Optional<PastState>> past(String point, List<String> names) {
@@ -218,13 +229,18 @@ final class UndoUnit {
                         .map(name -> context.topic(name).topicId())
                         .toList())
                 .thenCompose(deletions -> context.flow()
-                        .each(names, UndoContext.TOPICS_AT_ONCE, name -> new StoppedTopic(context, context.topic(name))
-                                .prepare(past, deletions)))
+                        .each(
+                                names,
+                                UndoContext.TOPICS_AT_ONCE,
+                                name -> new StoppedTopic(context, context.topic(name)).prepare(past, deletions)))
                 .thenCompose(prepared -> context.retry(() -> context.plans()
-                        .put(names.stream().collect(Collectors.toMap(name -> name, name -> context.plans()
-                                .get(name)
-                                .orElseThrow()
-                                .with(Stage.PREPARED))))));
+                        .put(names.stream()
+                                .collect(Collectors.toMap(
+                                        name -> name,
+                                        name -> context.plans()
+                                                .get(name)
+                                                .orElseThrow()
+                                                .with(Stage.PREPARED))))));
     }
 
     /** The source is as it was, so mirroring can continue. */
@@ -260,40 +276,46 @@ final class UndoUnit {
     }
 
     private CompletableFuture<?> requireOwnConfigs() {
-        return context.flow().each(pushed(), UndoContext.TOPICS_AT_ONCE, topic -> context.retry(
-                        () -> context.target().harmfulConfigs(topic))
-                .thenAccept(configs -> {
-                    if (!configs.isEmpty()) {
-                        throw new Halt(StatusCode.UNDO_CONFIG_REAPPLIED
-                                .of(TargetConfigs.describe(configs))
-                                .with(Notice.SUBJECTS, topic.name()));
-                    }
-                }));
+        return context.flow()
+                .each(
+                        pushed(),
+                        UndoContext.TOPICS_AT_ONCE,
+                        topic -> context.retry(() -> context.target().harmfulConfigs(topic))
+                                .thenAccept(configs -> {
+                                    if (!configs.isEmpty()) {
+                                        throw new Halt(StatusCode.UNDO_CONFIG_REAPPLIED
+                                                .of(TargetConfigs.describe(configs))
+                                                .with(Notice.SUBJECTS, topic.name()));
+                                    }
+                                }));
     }
 
     /** A write that slips in before the source's topic is deleted makes the push refuse, and is appended by the next attempt. */
     private CompletableFuture<Void> push() {
         return resumePushes()
-                .thenCompose(resumed -> progress.await(false, () -> takeOver(at(Position.STOPPED))
-                        .thenCompose(appendedAll -> {
-                            progress.begin(Step.PUSH);
-                            return progress.run(
-                                    Kind.PUSH,
-                                    Stream.concat(at(Position.STOPPED).stream(), failedPushes().stream())
-                                            .toList(),
-                                    Permit.UNDO,
-                                    Permit.RECREATE);
-                        })
-                        .thenApply(results -> {
-                            Predicate<TopicResult> inUse = result -> result.causes().stream()
-                                    .anyMatch(cause -> cause.is(StatusCode.PUSH_ACTIVE_WRITERS));
-                            requireSuccess(
-                                    results.stream().filter(inUse.negate()).toList());
-                            return results.stream()
-                                    .filter(inUse)
-                                    .map(result -> result.topic() + ": producers are writing")
-                                    .findFirst();
-                        })))
+                .thenCompose(resumed -> progress.await(
+                        false,
+                        () -> takeOver(at(Position.STOPPED))
+                                .thenCompose(appendedAll -> {
+                                    progress.begin(Step.PUSH);
+                                    return progress.run(
+                                            Kind.PUSH,
+                                            Stream.concat(at(Position.STOPPED).stream(), failedPushes().stream())
+                                                    .toList(),
+                                            Permit.UNDO,
+                                            Permit.RECREATE);
+                                })
+                                .thenApply(results -> {
+                                    Predicate<TopicResult> inUse = result -> result.causes().stream()
+                                            .anyMatch(cause -> cause.is(StatusCode.PUSH_ACTIVE_WRITERS));
+                                    requireSuccess(results.stream()
+                                            .filter(inUse.negate())
+                                            .toList());
+                                    return results.stream()
+                                            .filter(inUse)
+                                            .map(result -> result.topic() + ": producers are writing")
+                                            .findFirst();
+                                })))
                 .thenCompose(started -> progress.await(true, this::backlog));
     }
 
@@ -324,23 +346,29 @@ final class UndoUnit {
     private CompletableFuture<?> takeOver(List<String> names) {
         Map<String, UndoTarget.State> sources = new HashMap<>();
         progress.begin(Step.APPEND);
-        return progress.await(false, () -> context.flow()
+        return progress.await(
+                        false,
+                        () -> context.flow()
+                                .each(
+                                        Stream.concat(names.stream(), failedPushes().stream())
+                                                .toList(),
+                                        UndoContext.TOPICS_AT_ONCE,
+                                        name -> context.retry(
+                                                        () -> context.target().read(context.topic(name)))
+                                                .thenCompose(source -> {
+                                                    sources.put(name, source);
+                                                    return applications.users(context.topic(name), source);
+                                                }))
+                                .thenApply(UndoUnit::joined))
+                .thenCompose(quiet -> context.flow()
                         .each(
-                                Stream.concat(names.stream(), failedPushes().stream())
-                                        .toList(),
-                                UndoContext.TOPICS_AT_ONCE,
-                                name -> context.retry(() -> context.target().read(context.topic(name)))
-                                        .thenCompose(source -> {
-                                            sources.put(name, source);
-                                            return applications.users(context.topic(name), source);
-                                        }))
-                        .thenApply(UndoUnit::joined))
-                .thenCompose(
-                        quiet -> context.flow().each(names, 1, name -> new StoppedTopic(context, context.topic(name))
-                                .takeOver(
-                                        sources.get(name),
-                                        records -> progress.show(
-                                                name + ": " + notes.addAppended(name, records) + " records"))));
+                                names,
+                                1,
+                                name -> new StoppedTopic(context, context.topic(name))
+                                        .takeOver(
+                                                sources.get(name),
+                                                records -> progress.show(
+                                                        name + ": " + notes.addAppended(name, records) + " records"))));
     }
 
     private CompletableFuture<Optional<String>> backlog() {

@@ -33,7 +33,6 @@ import io.kagami.protocol.status.MirrorOperation;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.Remedy;
 import io.kagami.protocol.status.StatusCode;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -321,7 +320,6 @@ public final class Undos {
         return done;
     }
 
-    
     private CompletableFuture<Void> remove(String name) {
         UndoPlan plan = plans.get(name).orElseThrow();
         boolean undone = context.position(name).equals(Optional.of(Position.HANDED_OVER));
@@ -329,13 +327,11 @@ public final class Undos {
         attempts.keySet().removeIf(id -> id.topic().equals(name));
         restored.remove(plan.pin());
         return (undone ? new ReturnedRecords(mirror, name, plan).settle() : completedFuture(null))
-.thenCompose(
+                .thenCompose(
                         removed -> plan.hasPoint() ? flow.on(mirror.points().unpin(plan.pin())) : completedFuture(null))
                 .thenCompose(unpinned -> context.appender().prune())
                 .thenCompose(pruned -> plans.get(name).equals(Optional.of(plan))
                         ? plans.remove(List.of(name))
                         : completedFuture(null));
     }
-
-
 }

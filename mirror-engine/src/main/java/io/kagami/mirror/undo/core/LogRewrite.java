@@ -1,11 +1,11 @@
 package io.kagami.mirror.undo.core;
 
-import io.kagami.protocol.ledger.Salvaged;
-import java.util.Optional;
-import java.util.Comparator;
-import java.util.ArrayList;
 import io.kagami.mirror.core.Cuts;
+import io.kagami.protocol.ledger.Salvaged;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import org.apache.kafka.common.Uuid;
 
 /** What the stop of an undo does to one log, before it stores the last mirrored position. */

@@ -106,8 +106,6 @@ public record UndoPlan(
         };
     }
 
-
-
     private Optional<LogRewrite.Rewind> rewindOf(LedgerEntry entry) {
         return Optional.ofNullable(rewrites.get(entry.partition())).map(LogRewrite::rewind);
     }

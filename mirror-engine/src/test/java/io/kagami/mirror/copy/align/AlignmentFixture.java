@@ -128,8 +128,8 @@ final class AlignmentFixture {
                         "findMistakeInCopyBack",
                         any -> completedFuture(mistake),
                         "keepsPurgeInCopyBack",
-any -> completedFuture(false),
-"isPurgedByStreams",
+                        any -> completedFuture(false),
+                        "isPurgedByStreams",
                         any -> completedFuture(false),
                         "isConsumed",
                         any -> completedFuture(true)));
@@ -232,8 +232,9 @@ any -> completedFuture(false),
         long start = position.orElseThrow().startOffset();
         StartDigest digest = new StartDigest(
                 start, SameRecords.digest(TemporaryLog.batch(start - 1, 0).build(), start - 1));
-        node.local.put("startDigest", any -> position.filter(at -> at.startOffset() == start)
-                .map(at -> digest));
+        node.local.put(
+                "startDigest",
+                any -> position.filter(at -> at.startOffset() == start).map(at -> digest));
     }
 
     /** The topic's start position leaves out the offsets below this one. */

@@ -1,7 +1,7 @@
 package io.kagami.broker.group.core.consumer;
 
-import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.mirror.core.BoundedRegex;
 import io.kagami.protocol.Printable;
 import java.util.NavigableSet;

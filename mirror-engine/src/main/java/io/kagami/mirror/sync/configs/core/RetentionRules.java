@@ -2,6 +2,7 @@ package io.kagami.mirror.sync.configs.core;
 
 import io.kagami.mirror.copy.start.core.StartOffsets;
 import io.kagami.mirror.sync.configs.core.ConfigRules.Action;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -86,7 +87,7 @@ public final class RetentionRules {
             return Map.of();
         }
         added.put(PLACEHOLDERS, String.join(",", added.keySet()));
-        return added;
+        return Collections.unmodifiableMap(added);
     }
 
     /** The keys that still have their placeholder value. */
