@@ -16,6 +16,7 @@ import io.kagami.sim.bucket.SimBucket;
 import io.kagami.sim.client.ReadCommitted;
 import io.kagami.sim.mirror.MirrorWorld;
 import io.kagami.sim.mirror.Operator;
+import io.kagami.sim.mirror.ReplicaLog;
 import io.kagami.sim.mirror.TargetWorld;
 import io.kagami.sim.source.Source;
 import io.kagami.sim.source.SourceLog;
@@ -23,6 +24,7 @@ import io.kagami.sim.source.Target;
 import io.kagami.sim.source.TransactionalId;
 import io.kagami.sim.source.Transactions;
 import io.kagami.sim.world.Node;
+import io.kagami.sim.world.World;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +37,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.Record;
+import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.Tag;
@@ -145,13 +148,14 @@ class ConsistentFailoverTest {
 
     private void assertReachedCut() {
         world.await("the receipts", this::haveReceipts);
-        assertThat(topics()).allSatisfy(name -> assertThat(world.auditor
-                        .stores()
-                        .receipt(world.topic(name))
-                        .orElseThrow()
-                        .cut())
-                .as(name)
-                .isNotNull());
+        assertThat(topics())
+                .allSatisfy(name -> assertThat(world.auditor
+                                .stores()
+                                .receipt(world.topic(name))
+                                .orElseThrow()
+                                .cut())
+                        .as(name)
+                        .isNotNull());
         audit.readBack();
         assertThat(audit.facts()).contains(CutAudit.Fact.CUT);
     }
@@ -175,9 +179,40 @@ class ConsistentFailoverTest {
     }
 
     private void assertUnproven(StatusCode cause) {
-        awaitCut(cause.name(), cut -> cut.notes().stream()
-                .anyMatch(note -> cause.name().equals(note.values().get(Notice.CAUSE))));
+        awaitCut(
+                cause.name(),
+                cut -> cut.notes().stream()
+                        .anyMatch(note -> cause.name().equals(note.values().get(Notice.CAUSE))));
         assertThat(assertRefused(ALL, StatusCode.CUT_UNPROVEN).values()).containsEntry(Notice.CAUSE, cause.name());
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {World.FLOOR_BYTES * 3 / 4, World.FLOOR_BYTES / 8, 0})
+    @Tag("full")
+    void fullDisksNeitherHoldUpTheFailoverNorCostTheRecordsBeyondTheCut(long freeBytes) {
+        simulate(3, PipelineMix.steady(2, -1), () -> {
+            startWithCut();
+            tangle(2);
+            world.world.nodes().forEach(node -> node.data().leaveFree(freeBytes));
+            world.run(20_000);
+
+            Operator.ok(world.operator.stop(ALL, Permit.FORCE));
+
+            Stream<RecordBatch> kept = world.ledger().stream()
+                    .filter(entry -> entry.topic().equals(SHARED.topic()) && entry.salvaged() != null)
+                    .flatMap(entry -> world.world.salvaged(entry).stream());
+            Stream<RecordBatch> present =
+                    world.log(SHARED.topic(), 0).batches().values().stream().map(ReplicaLog.Stored::header);
+            assertThat(Stream.concat(kept, present))
+                    .anyMatch(batch -> batch.isControlBatch() && batch.baseOffset() == 3);
+            assertThat(world.auditor
+                                    .stores()
+                                    .receipt(world.topic(SHARED.topic()))
+                                    .orElseThrow()
+                                    .cut()
+                            != null)
+                    .isEqualTo(freeBytes > World.FLOOR_BYTES / 2);
+        });
     }
 
     @Test
@@ -218,13 +253,14 @@ class ConsistentFailoverTest {
                 assertThat(visible)
                         .allMatch(record -> partition.topic().equals(Pipelines.CHANGELOG)
                                 || contents(judged.visible()).containsKey(record.offset()));
-                judged.offsets().forEach((group, offset) -> assertThat(Optional.ofNullable(next.groups
-                                        .committed
-                                        .getOrDefault(group, Map.of())
-                                        .get(new PartitionName(partition.topic(), partition.partition())))
-                                .map(GroupPosition::offset)
-                                .orElse(-1L))
-                        .isEqualTo(offset));
+                judged.offsets()
+                        .forEach((group, offset) -> assertThat(Optional.ofNullable(next.groups
+                                                .committed
+                                                .getOrDefault(group, Map.of())
+                                                .get(new PartitionName(partition.topic(), partition.partition())))
+                                        .map(GroupPosition::offset)
+                                        .orElse(-1L))
+                                .isEqualTo(offset));
             });
         });
     }
@@ -245,10 +281,11 @@ class ConsistentFailoverTest {
             Recovered recovered =
                     new Recovered(world.world, "drill", settings).open(bucket.awaitPoint(), "--topics", SHARED.topic());
 
-            world.operator.via(recovered.node, () -> assertThat(
-                            TargetWorld.codes(Operator.ok(world.operator.stop(ALL, Permit.CONSISTENT))
+            world.operator.via(
+                    recovered.node,
+                    () -> assertThat(TargetWorld.codes(Operator.ok(world.operator.stop(ALL, Permit.CONSISTENT))
                                     .notices()))
-                    .contains(StatusCode.CUT_REACHED, StatusCode.CUT_TOPICS_TORN));
+                            .contains(StatusCode.CUT_REACHED, StatusCode.CUT_TOPICS_TORN));
             assertThat(Snapshot.ofRequests(recovered.applications, SHARED, List.of())
                             .visible())
                     .extracting(record -> Utils.utf8(record.value()))
@@ -343,8 +380,9 @@ class ConsistentFailoverTest {
     }
 
     static Stream<Arguments> kills() {
-        return StopKiller.FAILPOINTS.stream().flatMap(failpoint -> Stream.of(StopKiller.Victim.values())
-                .map(victim -> Arguments.of(failpoint, victim)));
+        return StopKiller.FAILPOINTS.stream()
+                .flatMap(failpoint ->
+                        Stream.of(StopKiller.Victim.values()).map(victim -> Arguments.of(failpoint, victim)));
     }
 
     @Tag("full")
@@ -516,8 +554,9 @@ class ConsistentFailoverTest {
         world.run(8_000);
         pipelines.purge();
         world.source.logs(Pipelines.REPARTITION).forEach(log -> log.delayMs = 0);
-        world.await("the gap", () -> world.ledger().stream()
-                .anyMatch(entry -> entry.kind() == LedgerEntry.Kind.RETENTION_GAP));
+        world.await(
+                "the gap",
+                () -> world.ledger().stream().anyMatch(entry -> entry.kind() == LedgerEntry.Kind.RETENTION_GAP));
         world.run(5_000);
     }
 

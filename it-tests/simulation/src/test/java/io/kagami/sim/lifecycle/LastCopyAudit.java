@@ -13,6 +13,7 @@ import io.kagami.sim.source.ManagedTopic;
 import io.kagami.sim.source.ManagedTopic.Deletion;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.world.Invariant;
+import io.kagami.sim.world.KeptCopies;
 import io.kagami.sim.world.Node;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -75,6 +76,7 @@ final class LastCopyAudit {
     /** The timestamps and keys of the writes to Kagami, which no deletion on the source concerns. */
     private final Set<List<?>> local = new HashSet<>();
 
+    private final Set<Row> purged = new LinkedHashSet<>();
     private final Set<Row> damaged = new HashSet<>();
     private final Set<Map<String, String>> acceptedConfigs = new HashSet<>();
     private final Set<Deletion> likePurges = new HashSet<>();
@@ -265,6 +267,9 @@ final class LastCopyAudit {
                 }
             } else if (reason != null) {
                 fates.accept(reason);
+                if (reason == Fate.PURGED) {
+                    purged.add(row);
+                }
             } else if (missed.putIfAbsent(row, world.nowMs()) == null) {
                 world.simulated.note("EVENT", "a consumer of " + partition + " misses " + row);
             }
@@ -282,10 +287,10 @@ final class LastCopyAudit {
                 return Fate.EXPIRED;
             }
         }
-        boolean purged = topic.deletions.stream()
+        boolean ordinary = topic.deletions.stream()
                 .filter(deletion -> deletion.from() <= row.offset() && row.offset() < deletion.to())
                 .anyMatch(deletion -> deletion.isOrdinary() || likePurges.contains(deletion));
-        return isFromSource(row) && (purged || row.offset() < acceptedStart) ? Fate.PURGED : null;
+        return isFromSource(row) && (ordinary || row.offset() < acceptedStart) ? Fate.PURGED : null;
     }
 
     private boolean isFromSource(Row row) {
@@ -321,6 +326,7 @@ final class LastCopyAudit {
                         + " ms. The ledger has " + ledger() + ", and the source " + topic.deletions);
         missed.keySet().forEach(row -> fates.accept(damaged.contains(row) ? Fate.DAMAGED : Fate.SALVAGED));
         checkAlarms();
+        checkPurges();
         if (!topic.exists() && hadOffset) {
             world.require(
                     reader.committed(ManagedTopic.GROUP, topic.name, 0) >= 0,
@@ -328,6 +334,24 @@ final class LastCopyAudit {
                     () -> "The group's offset in " + partition + " was deleted with the source's topic");
             fates.accept(Fate.OUTLIVED_TOPIC);
         }
+    }
+
+    /** An ordinary purge is kept until it is accepted or the retention would have ended, unless a disk is full. */
+    private void checkPurges() {
+        if (world.mix.faults().contains(Fault.FULL_DISKS)) {
+            return;
+        }
+        KeptCopies kept = world.simulated.kept();
+        List<Row> lost = new ArrayList<>(purged);
+        lost.removeIf(
+                row -> row.offset() < acceptedStart || damaged.contains(row) || reasonToRemove(row) != Fate.PURGED);
+        kept.rangesOf(topic.name).forEach(range -> lost.removeAll(rows(kept.of(range))));
+        world.require(
+                lost.isEmpty(),
+                Invariant.LAST_COPY,
+                () -> partition + " has not kept the purged offsets "
+                        + lost.stream().map(Row::offset).toList() + " in " + kept.rangesOf(topic.name) + " after "
+                        + topic.deletions);
     }
 
     /** After the operator has saved the tail of a stopped topic, no record is left that only the source has had. */
