@@ -99,9 +99,11 @@ public final class Operator implements AutoCloseable {
     /** As {@link #tell}, and every topic must succeed. */
     public List<TopicResult> done(PrivateApi command, String mirror, String topics, String... options) {
         List<TopicResult> results = tell(command, mirror, topics, options);
-        assertThat(results).isNotEmpty().allSatisfy(r -> assertThat(r.errorCode())
-                .as("%s of %s with %s: %s", command, r.topic(), Arrays.toString(options), r.errorMessage())
-                .isZero());
+        assertThat(results)
+                .isNotEmpty()
+                .allSatisfy(r -> assertThat(r.errorCode())
+                        .as("%s of %s with %s: %s", command, r.topic(), Arrays.toString(options), r.errorMessage())
+                        .isZero());
         return results;
     }
 

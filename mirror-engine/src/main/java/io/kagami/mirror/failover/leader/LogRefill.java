@@ -51,8 +51,8 @@ record LogRefill(LeaderContext mirror, Flow.Gate chunks, LedPartition part, Clos
                                         ? closed.awaitUpload("restoring the records")
                                         : chunks.run(() -> appendNext(source, removedOffset)))))
                 .thenCompose(appended -> flow.on(mirror.local().force(id)))
-                .thenCompose(log -> flow.on(
-                        mirror.local().remove(id, Removal.below(Math.min(startOffset, log.endOffset()), Reason.UNDO))))
+                .thenCompose(log -> flow.on(mirror.local()
+                        .remove(id, Removal.below(Math.min(startOffset, log.endOffset()), Reason.UNDO))))
                 .thenAccept(trimmed -> {});
     }
 
