@@ -16,6 +16,7 @@ import io.kagami.protocol.MirrorMessages.ListKeptRecordsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.status.KeptItem;
 import io.kagami.protocol.status.KeptItem.Cause;
+import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.bucket.Recovered;
 import io.kagami.sim.bucket.SimBucket;
 import io.kagami.sim.client.ReadCommitted;
@@ -173,7 +174,13 @@ class KeptRangesTest {
             keep(world, cause);
             world.simulated.nodes().forEach(node -> loseDisk(world, node));
 
-            ok(world.undo());
+            MirrorResponse undone = ok(world.undo());
+
+            if (cause == Cause.HANDOVER) {
+                assertThat(UndoWorld.value(undone, StatusCode.UNDO_RESTORES, "records"))
+                        .isEqualTo(Integer.toString(
+                                before.stream().mapToInt(Map::size).sum()));
+            }
 
             assertThat(world.snapshot().records()).isEqualTo(before);
             world.source.logs(TOPIC).forEach(log -> log.hidden = 0);

@@ -19,6 +19,7 @@ import io.kagami.protocol.Printable;
 import io.kagami.protocol.command.Times;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.RecordBatches;
+import io.kagami.protocol.status.KeptItem.Cause;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.PushCost;
 import io.kagami.protocol.status.StatusCode;
@@ -35,7 +36,7 @@ import java.util.stream.IntStream;
 
 /** Says what the undo of one topic changes, with counts of the committed records. Used on the mirror's loop only. */
 record UndoPreview(UndoContext context, TopicReview review, UndoPlan plan) {
-    /** Beyond it, the offsets of salvage files count as records. */
+    /** Beyond it, the offsets of kept ranges count as records. */
     private static final long FILE_BYTES_MAX = 64 << 20;
 
     /** Up to this size, one sample of the cost is the whole log. */
@@ -50,7 +51,7 @@ record UndoPreview(UndoContext context, TopicReview review, UndoPlan plan) {
         return review.topic();
     }
 
-    /** Fails with a {@link Halt} if a salvage file cannot be read. */
+    /** Fails with a {@link Halt} if kept records cannot be read. */
     CompletableFuture<List<Notice>> notices(PushCost cost) {
         List<Notice> notices = new ArrayList<>();
         return (review.past().isPresent()
@@ -120,7 +121,7 @@ record UndoPreview(UndoContext context, TopicReview review, UndoPlan plan) {
         return notices;
     }
 
-    /** The partitions that may have lost records, although only others have a salvage file. */
+    /** The partitions that may have lost records, although only others have a kept range. */
     private List<String> unsaved() {
         if (plan.files().isEmpty()
                 || review.mistake().filter(Mistake.DELETE_RECORDS::equals).isEmpty()) {
@@ -202,7 +203,19 @@ record UndoPreview(UndoContext context, TopicReview review, UndoPlan plan) {
                         held.exact() && !compacted && !context.target().keepsHistory(topic(), source)))
                 .thenCombine(
                         context.flow().each(prefixes, 1, prefix -> inFiles(prefix, FILE_BYTES_MAX / prefixes.size())),
-                        (held, saved) -> saved.stream().reduce(held, RemovalCount::plus));
+                        (held, saved) -> saved.stream().reduce(held, RemovalCount::plus))
+                .thenApply(count -> replaced ? count.plus(notMirroredBack()) : count);
+    }
+
+    /** The undo's stop takes these from the ranges of an earlier handover or undo. */
+    private RemovalCount notMirroredBack() {
+        return review.statuses().stream()
+                .flatMap(status -> context.mirror().saved().keptOf(status.id()).stream()
+                        .filter(range -> range.cause() == Cause.HANDOVER
+                                && range.purpose().isOwned())
+                        .flatMap(range -> range.from(status.log().orElseThrow().endOffset()).stream()))
+                .map(range -> new RemovalCount(range.records(), range.isCounted()))
+                .reduce(RemovalCount.NONE, RemovalCount::plus);
     }
 
     private CompletableFuture<RemovalCount> inFiles(Prefix prefix, long bytesMax) {
