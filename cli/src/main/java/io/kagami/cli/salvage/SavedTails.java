@@ -4,9 +4,9 @@ import io.kagami.cli.wire.ListedEntry;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.ledger.LedgerEntry.Kind;
-import io.kagami.protocol.records.KeptId;
 import io.kagami.protocol.records.RegistryTopics;
 import io.kagami.protocol.status.CommandText;
+import io.kagami.protocol.status.KeptId;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -107,15 +107,15 @@ final class SavedTails {
             if (topicsWithFiles.contains(topic) || topicsWithFiles.contains(RegistryTopics.DEFAULT_NAME)) {
                 return;
             }
-            String options = " --topic=" + CommandText.quoted(topic)
-                    + (recomputed.test(topic) ? " " + SalvageProduceCommand.TRANSACTIONS + "=skip" : "")
-                    + " " + SalvageProduceCommand.CLUSTER_ID + "=" + CommandText.quoted(clusterId) + " --yes";
+            String options = (recomputed.test(topic) ? " " + SalvageProduceCommand.TRANSACTIONS + "=skip" : "") + " "
+                    + SalvageProduceCommand.CLUSTER_ID + "=" + CommandText.quoted(clusterId) + " --yes";
             partitions.values().stream()
                     .flatMap(List::stream)
                     .map(KeptId::toString)
                     .gather(Gatherers.windowFixed(IDS_PER_COMMAND))
-                    .forEach(some ->
-                            lines.add("  " + suggest.apply("salvage produce " + String.join(" ", some) + options)));
+                    .forEach(some -> lines.add("  "
+                            + suggest.apply("salvage produce " + String.join(" ", some) + " --topic="
+                                    + CommandText.quoted(topic) + options)));
         });
         return lines;
     }

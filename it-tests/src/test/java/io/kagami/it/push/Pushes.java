@@ -15,7 +15,7 @@ import io.kagami.protocol.MirrorMessages.ReadKeptRangeRequest;
 import io.kagami.protocol.MirrorMessages.ReadKeptRangeResponse;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.PrivateApi;
-import io.kagami.protocol.records.KeptId;
+import io.kagami.protocol.status.KeptId;
 import io.kagami.protocol.status.PushState;
 import io.kagami.protocol.status.StatusCode;
 import java.time.Duration;

@@ -14,7 +14,7 @@ import io.kagami.mirror.ports.LossLedger.FileEntry;
 import io.kagami.mirror.ports.SavedRanges;
 import io.kagami.mirror.ports.SavedRanges.Located;
 import io.kagami.protocol.ledger.LedgerEntry;
-import io.kagami.protocol.records.KeptId;
+import io.kagami.protocol.status.KeptId;
 import io.kagami.protocol.status.KeptItem.Cause;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;

@@ -1,7 +1,7 @@
 package io.kagami.mirror.ports;
 
-import io.kagami.protocol.records.KeptId;
 import io.kagami.protocol.records.PinnedRange;
+import io.kagami.protocol.status.KeptId;
 import io.kagami.protocol.status.KeptItem.Cause;
 import java.time.Duration;
 import java.util.Optional;

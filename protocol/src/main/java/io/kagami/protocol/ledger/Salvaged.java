@@ -1,6 +1,6 @@
 package io.kagami.protocol.ledger;
 
-import io.kagami.protocol.records.KeptId;
+import io.kagami.protocol.status.KeptId;
 import java.util.Optional;
 
 /**

@@ -1,7 +1,6 @@
 package io.kagami.protocol.status;
 
 import io.kagami.protocol.Layout;
-import io.kagami.protocol.records.KeptId;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;

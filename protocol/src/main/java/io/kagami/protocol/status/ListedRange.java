@@ -1,6 +1,5 @@
 package io.kagami.protocol.status;
 
-import io.kagami.protocol.records.KeptId;
 import org.apache.kafka.common.Uuid;
 
 /**

@@ -17,7 +17,7 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.ports.SavedRanges;
 import io.kagami.protocol.ledger.Salvaged;
 import io.kagami.protocol.platform.Tasks;
-import io.kagami.protocol.records.KeptId;
+import io.kagami.protocol.status.KeptId;
 import io.kagami.protocol.status.KeptItem.Cause;
 import java.nio.ByteBuffer;
 import java.util.List;

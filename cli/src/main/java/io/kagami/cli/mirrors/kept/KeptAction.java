@@ -91,8 +91,9 @@ public final class KeptAction extends MirrorAction {
         return List.of(
                 "To list the IDs of the kept ranges, and to read one:",
                 INDENT
-                        + suggest("salvage list"
-                                + (oneTopic ? " " + CommandText.quoted("--topic=" + example.topic()) : "")),
+                        + (oneTopic
+                                ? suggest("salvage list --topic=" + CommandText.quoted(example.topic()))
+                                : suggest("salvage list")),
                 read);
     }
 

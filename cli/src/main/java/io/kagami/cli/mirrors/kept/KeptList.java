@@ -12,7 +12,7 @@ import io.kagami.protocol.MirrorMessages.ListKeptRecordsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.PrivateApi;
-import io.kagami.protocol.records.KeptId;
+import io.kagami.protocol.status.KeptId;
 import io.kagami.protocol.status.KeptItem;
 import io.kagami.protocol.status.Notice;
 import java.util.ArrayList;

@@ -329,8 +329,12 @@ final class PushWorld extends TargetWorld {
             require(
                     audit.lostBelow(end).isEmpty(),
                     () -> audit + " was handed over without the acknowledged offsets " + audit.lostBelow(end));
+            // The closed log may have taken the marker of a transaction whose write it has refused.
+            boolean complete = log(partition).end >= end
+                    && log(partition).history.tailMap(end).values().stream()
+                            .allMatch(batch -> batch.decode().isControlBatch());
             require(
-                    log(partition).end == end || mayFail.contains(partition),
+                    complete || mayFail.contains(partition),
                     () -> audit + " does not end at " + end + " on the target");
             requireIdentical(partition, end);
             long segmentBytes = target.cleaners.segmentBytesMax(log(partition));

@@ -45,7 +45,7 @@ class KeptDuringUndoTest {
     }
 
     @Test
-    void theSuggestedCommandShowsTheFilesOfUndoneRecords() {
+    void theSuggestedCommandReadsTheUndoneRecords() {
         UndoWorld.withBackup(1, world -> {
             Operator operator = world.mirror.operator;
             world.mirrorTopic(Map.of());
@@ -60,10 +60,10 @@ class KeptDuringUndoTest {
 
             String[] suggested = operator.cli("mirrors", "kept", "m")
                     .out()
-                    .replaceAll("(?s).*kagami (ledger [^\\n]*) --bootstrap-server.*", "$1")
+                    .replaceAll("(?s).*kagami (salvage read [^\\n]*) --bootstrap-server.*", "$1")
                     .split(" ", -1);
-            assertThat(suggested).startsWith("ledger");
-            assertThat(operator.cli(suggested).out()).contains(".batches");
+            assertThat(suggested).startsWith("salvage", "read");
+            assertThat(operator.cli(suggested).out().lines()).hasSizeGreaterThanOrEqualTo(2);
         });
     }
 }

@@ -309,6 +309,8 @@ final class UndoSwarm {
             left.clear();
             kept.items().stream()
                     .filter(item -> item.topic().equals(topic.name))
+                    // The bytes of a torn write belong to no mistake.
+                    .filter(item -> item.cause() != KeptItem.Cause.UNRECORDED || item.records() > 0)
                     .forEach(left::add);
             if (!left.isEmpty()) {
                 step.accept(left);

@@ -1,7 +1,7 @@
 package io.kagami.mirror.kept.core;
 
 import io.kagami.protocol.Printable;
-import io.kagami.protocol.records.KeptId;
+import io.kagami.protocol.status.KeptId;
 import io.kagami.protocol.status.KeptItem.Cause;
 import java.util.List;
 import java.util.Optional;

@@ -27,6 +27,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -107,15 +108,32 @@ record HandoverEnd(PushPeers peers, PushedTopic topic) {
         });
     }
 
-    /** Fails unless the target's logs end where they were compared. */
+    /** Fails unless the target's logs end where they were compared, or where this push has ended. */
     CompletableFuture<Void> checkEnds(boolean mayHaveGrown) {
-        return peers.targetOf(topic).thenCompose(peers::logsOf).thenAccept(logs -> {
+        return peers.targetOf(topic).thenCompose(peers::logsOf).thenCompose(logs -> {
             if (!mayHaveGrown) {
                 PushPeers.requireNoMorePartitions(topic, logs.size());
             }
-            for (MirrorPartition id : topic.partitions()) {
-                long end = logs.get(id.partition()).endOffset();
-                if (!HandoverState.isIntact(endOffset(id), end, mayHaveGrown)) {
+            ToLongFunction<MirrorPartition> ends =
+                    id -> logs.get(id.partition()).endOffset();
+            List<MirrorPartition> different = topic.partitions().stream()
+                    .filter(id -> !HandoverState.isIntact(endOffset(id), ends.applyAsLong(id), mayHaveGrown))
+                    .toList();
+            return different.isEmpty() ? CompletableFuture.completedFuture(null) : requireOwnMarkers(different, ends);
+        });
+    }
+
+    /** A closed log still takes the marker of a transaction whose write it has refused, which the push may send after the comparison. */
+    private CompletableFuture<Void> requireOwnMarkers(
+            List<MirrorPartition> partitions, ToLongFunction<MirrorPartition> ends) {
+        return peers.statuses(List.of(topic), false).thenAccept(statuses -> {
+            for (MirrorPartition id : partitions) {
+                long end = ends.applyAsLong(id);
+                boolean own = end > endOffset(id)
+                        && statuses.stream()
+                                .anyMatch(status -> status.id().equals(id)
+                                        && status.description().sourceOffset() == end);
+                if (!own) {
                     throw new Halt(StatusCode.PUSH_DIFFERS
                             .of(Math.min(end, endOffset(id)), "its log now ends at offset " + end)
                             .with(Notice.SUBJECTS, id));

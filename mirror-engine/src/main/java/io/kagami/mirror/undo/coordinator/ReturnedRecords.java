@@ -9,7 +9,7 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.undo.core.LogRewrite;
 import io.kagami.mirror.undo.core.UndoPlan;
 import io.kagami.protocol.ledger.Salvaged;
-import io.kagami.protocol.records.KeptId;
+import io.kagami.protocol.status.KeptId;
 import io.kagami.protocol.status.KeptItem.Cause;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

@@ -1,4 +1,4 @@
-package io.kagami.protocol.records;
+package io.kagami.protocol.status;
 
 import java.util.Optional;
 import java.util.regex.Matcher;
