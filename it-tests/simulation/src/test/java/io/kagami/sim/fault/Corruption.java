@@ -1,5 +1,6 @@
 package io.kagami.sim.fault;
 
+import io.kagami.broker.metadata.core.KeptLogs;
 import io.kagami.broker.storage.repair.Repairs;
 import io.kagami.sim.disk.Decay;
 import io.kagami.sim.world.Invariant;
@@ -12,6 +13,7 @@ import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -100,13 +102,22 @@ public final class Corruption {
                                 || (!withoutCopy.isEmpty()
                                         && damage.stream()
                                                 .allMatch(each -> each.range().isPending()
-                                                        || withoutCopy.contains(
-                                                                new TopicPartition(each.topic(), each.partition())))),
+                                                        || withoutCopy.contains(originOf(each)))),
                         Invariant.REPAIR,
                         report);
             }
         }
         world.scheduler().after(WATCH_MS, this::watch);
+    }
+
+    /** A kept range can have linked a damaged segment of its topic. */
+    private TopicPartition originOf(Repairs.Damage damage) {
+        return Optional.ofNullable(world.image())
+                .flatMap(image -> image.topic(damage.topicId()))
+                .flatMap(KeptLogs::rangeOf)
+                .map(range -> new TopicPartition(
+                        range.origin().topic(), range.origin().partition()))
+                .orElse(new TopicPartition(damage.topic(), damage.partition()));
     }
 
     private boolean isDeletedElsewhere(Node damaged, Repairs.Damage lost) {
