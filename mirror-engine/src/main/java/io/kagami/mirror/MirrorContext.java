@@ -1,5 +1,8 @@
 package io.kagami.mirror;
 
+import java.util.stream.Collectors;
+import java.util.Set;
+import io.kagami.mirror.ports.TopicCopy;
 import io.kagami.mirror.config.EngineOptions;
 import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.config.MirrorKey;
@@ -155,6 +158,14 @@ public sealed class MirrorContext permits LeaderContext {
 
     public Leadership leadership() {
         return cluster().leadership();
+    }
+
+    public TopicCopy copyOf(LocalTopic topic) {
+        return new TopicCopy(
+                topic,
+                cluster().configs().overrides(topic.name()),
+                partitionsOf(topic).stream().collect(Collectors.toMap(MirrorPartition::partition, id -> id)),
+                Set.of());
     }
 
     public List<MirrorPartition> partitionsOf(LocalTopic topic) {

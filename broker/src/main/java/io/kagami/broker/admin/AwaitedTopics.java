@@ -1,5 +1,8 @@
 package io.kagami.broker.admin;
 
+import io.kagami.protocol.status.KeptItem;
+import java.util.stream.Collectors;
+import java.util.Set;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.mirror.MirrorSpec;
@@ -10,17 +13,17 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * The topic names that must not be created automatically. One that a running mirror would discover would block the mirror topic. While writes are forwarded, any name
+ * The topic names that must not be created automatically. One that a running mirror would discover, or is replacing after a recreation on the source, would block the mirror topic. While writes are forwarded, any name
  * may be a source topic of a moved application, whose records would be split between the clusters. Thread-safe.
  */
 final class AwaitedTopics {
     /** The compiled filters of the image with this index. */
-    private record Filters(long index, boolean forwarding, List<TopicSelector> selectors) {}
+    private record Filters(long index, boolean forwarding, List<TopicSelector> selectors, Set<String> replaced) {}
 
-    private volatile Filters filters = new Filters(Long.MIN_VALUE, false, List.of());
+    private volatile Filters filters = new Filters(Long.MIN_VALUE, false, List.of(), Set.of());
 
     boolean contains(ClusterImage image, String name) {
-        return filters(image).forwarding() || isDiscoverable(image, name);
+        return filters(image).forwarding() || filters(image).replaced().contains(name) || isDiscoverable(image, name);
     }
 
     /** Whether a running mirror would copy a source topic with this name. */
@@ -39,7 +42,8 @@ final class AwaitedTopics {
                             .filter(mirror -> isRunning(image, mirror))
                             .map(mirror -> MirrorConfig.stored(mirror.configs()).discovery())
                             .filter(Objects::nonNull)
-                            .toList());
+.toList(),
+image.topicIndex().keptRanges().stream().filter(range -> range.cause() == KeptItem.Cause.RECREATED).map(range -> range.origin().topic()).collect(Collectors.toSet()));
             filters = current;
         }
         return current;

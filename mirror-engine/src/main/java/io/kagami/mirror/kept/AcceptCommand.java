@@ -135,8 +135,8 @@ final class AcceptCommand {
         Set<String> ids = new TreeSet<>(idsByTopic.get(topic));
         List<Item> items = Stream.concat(
                         grown(ids, present, found), present.stream().filter(item -> ids.contains(item.id())))
-                // Passing a retention gap can extend a range.
-                .sorted(Comparator.comparing(item -> !Item.isSaved(item.id())))
+                // Passing a retention gap can extend a range, and no undo may find a predecessor without its ranges.
+.sorted(Comparator.<Item, Boolean>comparing(item -> !Item.isSaved(item.id())).thenComparing(item -> Item.keptIdOf(item.id()).isPresent()))
                 .toList();
         check(ids, items, present, found);
         if (expired && !items.stream().allMatch(due)) {
@@ -153,7 +153,7 @@ final class AcceptCommand {
         // The predecessor may have deleted the copy, and discovery starts only the topics of topics.include.
         if (operation.isResumed()
                 && mirror.cluster().topic(topic).isEmpty()
-                && ids.stream().anyMatch(id -> Item.hasCause(id, Cause.RECREATED))) {
+                && ids.stream().anyMatch(id -> Item.hasCause(id, Cause.RECREATED) && !Item.isSaved(id))) {
             steps = steps.thenCompose(recorded -> removals.startAnew(topic));
         }
         for (Item item : items) {

@@ -1,5 +1,6 @@
 package io.kagami.mirror.kept;
 
+import io.kagami.mirror.undo.coordinator.Predecessors;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Feature;
@@ -86,7 +87,8 @@ public final class KeptRecords {
             SourceCluster source,
             PartitionLeaders leaders,
             ConfigSync configs,
-            Commands commands) {
+Predecessors predecessors,
+Commands commands) {
         this.mirror = mirror;
         this.commands = commands;
         LogItems logs = new LogItems(mirror, configs);
@@ -96,7 +98,8 @@ public final class KeptRecords {
                 leaders,
                 logs,
                 new SavedItems(mirror.cluster(), mirror.saved(), mirror.ledger()),
-                commands::isInUndo);
+predecessors,
+commands::isInUndo);
         this.counts = new RecordCounts(mirror, source, leaders, logs);
         this.removals = new Removals(mirror, term, survey, commands);
         this.expiry = new ExpiryTimer(mirror);

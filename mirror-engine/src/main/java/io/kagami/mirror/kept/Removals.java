@@ -27,7 +27,9 @@ record Removals(MirrorContext mirror, int term, Survey survey, KeptRecords.Comma
     /** @param topic as it was before the survey; null if it did not exist */
     CompletableFuture<?> remove(Item item, LocalTopic topic, Survey.Result found) {
         requireFree(item.topic());
-        if (Item.isSaved(item.id())) {
+        if (item.id().equals(Item.idOfPredecessor(item.topic(), item.topicId()))) {
+            return survey.predecessors().remove(item.topicId());
+        } else if (Item.isSaved(item.id())) {
             return mirror.flow()
                     .on(survey.files().remove(found.saved().find(item.id()).orElseThrow()));
         }

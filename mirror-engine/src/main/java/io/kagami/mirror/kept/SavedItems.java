@@ -54,7 +54,7 @@ record SavedItems(LocalCluster cluster, SavedRanges saved, LossLedger ledger) {
                     range.origin().topicId(),
                     range.cause(),
                     new Amount(range.records(), range.isCounted(), range.tally().bytes()),
-                    range.cause().isPurge() || purpose.isOwned(),
+                    range.cause().isPurge() || range.cause() == Cause.RECREATED || purpose.isOwned(),
                     FileRules.mayExpire(range.cause(), !entries.isEmpty() && isAcknowledged(entries)),
                     superseded ? 0 : purpose.lifetimeMs(),
                     null,

@@ -1,5 +1,8 @@
 package io.kagami.mirror.kept;
 
+import io.kagami.mirror.ports.KeptRange;
+import io.kagami.mirror.kept.core.Amount;
+import io.kagami.mirror.undo.coordinator.Predecessors;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -39,7 +42,8 @@ record Survey(
         PartitionLeaders leaders,
         LogItems logs,
         SavedItems files,
-        Predicate<String> inUndo) {
+Predecessors predecessors,
+Predicate<String> inUndo) {
     private static final long SOURCE_TIMEOUT_MS = 5_000;
     private static final long FILES_TIMEOUT_MS = 15_000;
 
@@ -78,7 +82,10 @@ record Survey(
     CompletableFuture<Result> run(SavedItems.Entries previous) {
         Flow flow = mirror.flow();
         SavedItems.Listing late = files.withoutFiles(mirror.name(), "the ledger does not respond");
-        return flow.within(FILES_TIMEOUT_MS, flow.on(files.list(mirror.name(), previous)), late)
+        return flow.within(FILES_TIMEOUT_MS, Stages.branch(
+   flow.resume(predecessors.load()),
+   loaded -> flow.on(files.list(mirror.name(), previous)),
+   failure -> completedFuture(files.withoutFiles(mirror.name(), "the recreated topics cannot be listed: " + Texts.reason(failure)))), late)
                 .thenCompose(listing -> {
                     List<LocalTopic> topics = List.copyOf(mirror.cluster().topicsOf(mirror.name()));
                     return leaders.settledStatuses(
@@ -89,7 +96,7 @@ record Survey(
                                         .map(LocalTopic::name)
                                         .toList();
                                 boolean skips = mirror.isFrozen()
-                                        || (asked.isEmpty() && listing.byId().isEmpty());
+                                        || (asked.isEmpty() && listing.byId().isEmpty() && predecessors.replaced().isEmpty());
                                 return (skips
                                                 ? completedFuture(SourceView.SILENT)
                                                 : flow.within(SOURCE_TIMEOUT_MS, askSource(asked), SourceView.SILENT))
@@ -154,8 +161,10 @@ record Survey(
                     true, true, reported ? null : "a partition's leader has not responded; check the nodes")));
         }
         listing.byId().values().stream()
-                .filter(saved -> !isReturning(saved, statuses))
-                .forEach(saved -> items.add(saved.item()));
+                .filter(saved -> !isReturning(saved, statuses) && !repeatsLog(saved, statuses))
+.forEach(saved -> items.add(saved.item()));
+predecessors.replaced().forEach(row -> items.add(new Item(
+   Item.idOfPredecessor(row.name(), row.topicId()), row.name(), row.topicId(), Cause.RECREATED, Amount.NONE, true, true, null, null)));
 
         long logBytes = mirrored.stream()
                 .flatMap(topic -> statuses.of(topic.name()).stream())
@@ -181,6 +190,16 @@ record Survey(
                                 part.phase() == Phase.FAILED && part.state().retryAttempt() < 0);
     }
 
+    /** Before a recreated topic's copy is deleted, and after an undo has refilled it, the topic's own item stands for its ranges. */
+    private static boolean repeatsLog(SavedItems.Saved saved, StatusSnapshot statuses) {
+        return saved instanceof SavedItems.Range(KeptRange range, _, _)
+                && range.cause() == Cause.RECREATED
+                && statuses.of(range.origin().topic()).stream()
+                        .filter(part -> part.id().equals(range.origin()))
+                        .flatMap(part -> part.log().stream())
+                        .anyMatch(log -> log.startOffset() <= range.fromOffset() && range.toOffset() <= log.endOffset());
+    }
+
     /** An item expires only while its topic is plainly mirrored, or gone. */
     private Item restrict(Item item) {
         Optional<LocalTopic> local = mirror.cluster().topic(item.topic());
@@ -194,8 +213,11 @@ record Survey(
         boolean mirrored = local.filter(topic -> topic.role().isMirroredBy(mirror.name())
                         && topic.topicId().equals(item.topicId()))
                 .isPresent();
+        boolean replaced = item.cause() == Cause.RECREATED
+                && predecessors.get(item.topicId()).isPresent()
+                && local.filter(topic -> !topic.role().isMirroredBy(mirror.name())).isEmpty();
         return item.restrict(
-                (mirrored || item.cause() == Cause.UNDOING) && !mirror.isFrozen(),
+(mirrored || replaced || item.cause() == Cause.UNDOING) && !mirror.isFrozen(),
                 plain && !mirror.isFrozen(),
                 obstacle(item.topic()).orElse(null));
     }

@@ -1,5 +1,7 @@
 package io.kagami.mirror.peer;
 
+import io.kagami.protocol.status.KeptItem;
+import io.kagami.protocol.ledger.Salvaged;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.LogMatch;
@@ -107,6 +109,12 @@ public interface LeaderCalls {
      * @param sourceStarts for each partition, the log start offset that it would follow
      */
     CompletionStage<RemovalCount> countRemovals(Map<MirrorPartition, Long> sourceStarts, Map<String, String> configs);
+
+    /** @param kept null if the log has no batch */
+    record KeptLog(int partition, long endOffset, int leaderEpoch, Salvaged kept) {}
+
+    /** Puts all records of the logs into kept ranges. Requires format version 11. */
+    CompletionStage<List<KeptLog>> keepLogs(List<MirrorPartition> partitions, KeptItem.Cause cause);
 
     /** Deletes the records below these offsets, which an operator has accepted. */
     CompletionStage<Void> deleteAccepted(Map<MirrorPartition, Long> endOffsets);

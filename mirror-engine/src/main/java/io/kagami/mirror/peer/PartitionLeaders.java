@@ -1,5 +1,6 @@
 package io.kagami.mirror.peer;
 
+import io.kagami.protocol.status.KeptItem;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -446,6 +447,16 @@ public final class PartitionLeaders {
                 .thenApply(counts -> counts.stream().reduce(RemovalCount.NONE, RemovalCount::plus));
     }
 
+    /** See {@link LeaderCalls#keepLogs}. The result is ordered by partition. Fails if a leader does. */
+    public CompletableFuture<List<LeaderCalls.KeptLog>> keepLogs(List<MirrorPartition> partitions, KeptItem.Cause cause) {
+        return call(partitions, WORK_TIMEOUT_MS, (peer, led) -> peer.keepLogs(led, cause))
+                .thenCompose(PartitionLeaders::values)
+                .thenApply(responses -> responses.stream()
+                        .flatMap(List::stream)
+                        .sorted(Comparator.comparingInt(LeaderCalls.KeptLog::partition))
+                        .toList());
+    }
+
     /** See {@link LeaderCalls#deleteAccepted}. Fails if a leader does. */
     public CompletableFuture<?> deleteAccepted(Map<MirrorPartition, Long> endOffsets) {
         return call(
@@ -459,7 +470,12 @@ public final class PartitionLeaders {
 
     /** See {@link LeaderCalls#transactionalProducers}. Fails if a leader does. */
     public CompletableFuture<Map<String, Set<Long>>> transactionalProducers(List<String> topics) {
-        return call(partitionsOf(topics), WORK_TIMEOUT_MS, LeaderCalls::transactionalProducers)
+        return transactionalProducersIn(partitionsOf(topics));
+    }
+
+    /** By the names of the logs' topics. */
+    public CompletableFuture<Map<String, Set<Long>>> transactionalProducersIn(List<MirrorPartition> partitions) {
+        return call(partitions, WORK_TIMEOUT_MS, LeaderCalls::transactionalProducers)
                 .thenCompose(PartitionLeaders::values)
                 .thenApply(responses -> {
                     Map<String, Set<Long>> byTopic = new TreeMap<>();

@@ -137,12 +137,12 @@ public interface PushCalls {
     record NewKeyStep(long nextOffset, List<KeySurvey.NewKey> keys) {}
 
     /** Reads the first keys of the range on the source. Requires format version 11, as does the next. */
-    CompletionStage<NewKeyStep> newKeys(MirrorPartition partition, int sourcePartition, TailRange range);
+    CompletionStage<NewKeyStep> newKeys(String topic, int sourcePartition, TailRange range, int oldPartitions);
 
     record OldKeyStep(long nextOffset, boolean ended, KeySurvey.OldKeys keys) {}
 
-    /** Reads the next keys of this cluster's log, which may be mirrored. */
-    CompletionStage<OldKeyStep> oldKeys(MirrorPartition partition, long fromOffset, List<Long> wanted);
+    /** Reads the next keys of one partition of the old topic from a log of this cluster, which may be mirrored or kept. */
+    CompletionStage<OldKeyStep> oldKeys(MirrorPartition log, int partition, int partitions, long fromOffset, List<Long> wanted);
 
     /** What the push of a mirrored log into a new topic would cost. The other parameters are those of a {@link Target}. */
     CompletionStage<PushCost> estimate(MirrorPartition partition, Map<String, String> retention, boolean sweeps);
@@ -152,7 +152,9 @@ public interface PushCalls {
      * @param sizeInBytes of the log on this cluster
      * @param recordBytes the largest record takes at least so many
      */
-    record Outlook(Traces traces, boolean gaps, long sizeInBytes, long recordBytes) {}
+    record Outlook(Traces traces, boolean gaps, long sizeInBytes, long recordBytes) {
+public static final Outlook EMPTY = new Outlook(Traces.NONE, false, 0, 0);
+}
 
     /**
      * What a push from this offset would leave on the target. A buffer knows only the start of its source's log. Requires format version 11.

@@ -29,9 +29,10 @@ public interface FailoverStore {
         APPENDS(6),
         /** A write requires format version 10. */
         KEPT(7),
-        /** A write requires format version 11, as does one of the next. */
-        PLACEMENTS(16),
-        UNDO_UNITS(17);
+        /** A write requires format version 11, as does one of the next two. */
+PLACEMENTS(16),
+        UNDO_UNITS(17),
+PREDECESSORS(18);
 
         private final int code;
 

@@ -130,6 +130,9 @@ public interface LocalCluster {
             Map<Integer, Integer> leaderEpoch,
             Map<String, String> configs);
 
+    /** Creates a deleted mirror topic again, with its IDs and with empty logs. */
+    CompletionStage<?> reinstateMirrorTopic(LocalTopic topic, int leaderEpoch, Map<String, String> configs);
+
     /** Why {@link #createMirrorTopic} would be refused now. */
     Optional<Refused> creationProblem(String topic, int partitions);
 

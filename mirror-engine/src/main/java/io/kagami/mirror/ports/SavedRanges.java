@@ -1,5 +1,6 @@
 package io.kagami.mirror.ports;
 
+import java.util.Optional;
 import io.kagami.protocol.ledger.Salvaged;
 import io.kagami.protocol.status.KeptId;
 import io.kagami.protocol.status.KeptItem.Cause;
@@ -26,6 +27,12 @@ public interface SavedRanges {
 
     /** Deletes the range's records below the ID's end offset. It can be repeated. */
     CompletionStage<Void> end(KeptId id);
+
+    /** As {@link #end}, but a range with records below the ID's stays as it is. */
+ CompletionStage<Void> endIfWhole(KeptId id);
+
+/** The range's log, which its leader reads like any other. It lacks what is {@link KeptRange#pinned}. Empty if the range has ended. */
+    Optional<MirrorPartition> logOf(KeptRange range);
 
     /** Whether a disk of the cluster is full. */
     boolean lacksSpace();

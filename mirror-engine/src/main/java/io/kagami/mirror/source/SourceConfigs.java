@@ -89,7 +89,11 @@ public final class SourceConfigs {
         return result != null && result.denied();
     }
 
-    /** Forgets the results of all other topics. */
+    public void forget(String topic) {
+results.remove(topic);
+}
+
+/** Forgets the results of all other topics. */
     public void retain(Set<String> topics) {
         long oldestMs = mirror.executor().elapsedMs() - UNUSED_KEPT_MS;
         results.entrySet()

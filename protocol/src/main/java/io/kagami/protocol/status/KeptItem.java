@@ -29,10 +29,13 @@ public record KeptItem(
         long expiresAtMs,
         @Layout.Nullable String detail,
         @Layout.Nullable String obstacle) {
+    /** Begins the last part of the ID of whatever has left its topic, also if its cause {@link Cause#isInLog}. */
+    public static final String SAVED = "kept-";
+
     /** The names are published. */
     public enum Cause {
         DELETED("deleted on the source", "deletes the copy and its group offsets"),
-        RECREATED("recreated on the source", "deletes the copy and its group offsets, and mirrors the new topic"),
+        RECREATED("recreated on the source", "deletes the old topic and its group offsets, and mirrors the new topic"),
         CONFIG_HELD("its config was changed on the source", "applies the source's configs, which remove the records"),
         /** The source has reverted its change, or the records could not be saved to a file. */
         RECORDS_HELD("removed on the source", "removes the records"),
@@ -77,7 +80,7 @@ public record KeptItem(
             return this == UNREAD_DELETED || this == PURGED;
         }
 
-        /** Whether the records are still in the topic's log. Such items of one topic overlap, so they are accepted together. */
+        /** Whether such records can be in the topic's log. */
         public boolean isInLog() {
             return compareTo(UNDOING) <= 0;
         }
@@ -100,6 +103,15 @@ public record KeptItem(
         /** The mirror has no {@code kept.retention.ms}, or such an item never expires. */
         NEVER,
         UNKNOWN
+    }
+
+    public static boolean isSaved(String id) {
+        return id.startsWith(SAVED, id.lastIndexOf('/') + 1);
+    }
+
+    /** Whether records are still in the topic's log. Such items of one topic overlap, so they are accepted together. */
+    public boolean isInLog() {
+        return cause.isInLog() && !ids.stream().allMatch(KeptItem::isSaved);
     }
 
     /** The kept ranges among its parts. */

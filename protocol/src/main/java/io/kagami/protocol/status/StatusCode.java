@@ -1207,6 +1207,9 @@ public enum StatusCode {
     UNDO_RECREATES(
             DIFFERS,
             "Kagami deletes the topic on the source and creates it again, unless only configs or group offsets must return; it gets a new ID and a new placement of its replicas"),
+    UNDO_LEAVES_EARLIER(
+            DIFFERS,
+            "an earlier topic of this name is kept too; this undo leaves it, and a further one would put its records first"),
     UNDO_UNSAVED(
             DIFFERS,
             "Kagami saves deleted records only if a group has not read them, and has saved none of the partitions {partitions}; if those have lost records too, undo with --to"),

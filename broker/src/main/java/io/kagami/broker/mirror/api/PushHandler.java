@@ -1,5 +1,7 @@
 package io.kagami.broker.mirror.api;
 
+import io.kagami.protocol.status.KeptItem;
+import java.util.stream.Stream;
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.CurrentImage;
 import io.kagami.broker.metadata.core.ClusterImage;
@@ -104,14 +106,18 @@ public final class PushHandler {
                         image -> {
                             requireSupport(request, image, Feature.UNDO, "An undo");
 
-                            List<String> visible = image.topicsOf(request.mirror()).keySet().stream()
-                                    .filter(name -> access.allows(AclOperation.DESCRIBE, AclResource.TOPIC, name))
-                                    .toList();
-                            List<String> names =
-                                    isRepeated(request, image, id) ? List.of() : select(request, visible, "mirrored");
-                            requireSameTopics(request, image, id);
-                            names.forEach(name -> authorize(
-                                    name, access, AclOperation.READ, AclOperation.ALTER, AclOperation.DELETE));
+                            // The source may have deleted the successor of a recreated topic too.
+Stream<String> replaced = image.topicIndex().keptRanges().stream()
+   .filter(range -> range.cause() == KeptItem.Cause.RECREATED && range.origin().mirror().equals(request.mirror()))
+   .map(range -> range.origin().topic());
+List<String> visible = Stream.concat(image.topicsOf(request.mirror()).keySet().stream(), replaced).distinct()
+.filter(name -> access.allows(AclOperation.DESCRIBE, AclResource.TOPIC, name))
+.toList();
+List<String> names =
+isRepeated(request, image, id) ? List.of() : select(request, visible, "mirrored");
+requireSameTopics(request, image, id);
+names.forEach(name -> authorize(
+name, access, AclOperation.READ, AclOperation.ALTER, AclOperation.DELETE));
                             Set<String> words = Set.copyOf(request.topics());
                             TopicRequest selection = new TopicRequest(
                                     names,

@@ -1,5 +1,6 @@
 package io.kagami.broker.mirror.kept;
 
+import io.kagami.broker.metadata.core.KeptLogs;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.broker.metadata.Cluster;
@@ -66,6 +67,17 @@ final class ClusterSavedRanges implements SavedRanges {
     @Override
     public CompletionStage<Void> end(KeptId id) {
         return store.change(id.range(), range -> range.from(id.toOffset()));
+    }
+
+    @Override
+    public CompletionStage<Void> endIfWhole(KeptId id) {
+        return store.change(id.range(), range -> range.fromOffset() < id.fromOffset() ? Optional.of(range) : range.from(id.toOffset()));
+    }
+
+    @Override
+    public Optional<MirrorPartition> logOf(KeptRange range) {
+        return KeptLogs.topic(cluster.image(), range.name())
+                .map(topic -> new MirrorPartition(range.origin().mirror(), topic.name(), topic.id(), 0));
     }
 
     @Override

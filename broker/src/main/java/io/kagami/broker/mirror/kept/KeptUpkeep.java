@@ -1,5 +1,7 @@
 package io.kagami.broker.mirror.kept;
 
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.broker.metadata.core.ClusterImage;
@@ -54,6 +56,9 @@ final class KeptUpkeep {
     private Map<String, Seen> seen = Map.of();
     private volatile long round;
 
+    /** By node, the replicas of ranges in the image of this round. */
+    private Map<Integer, Long> keptReplicas = Map.of();
+
     KeptUpkeep(KeptLeader leader) {
         this.leader = leader;
         this.store = leader.store();
@@ -64,6 +69,9 @@ final class KeptUpkeep {
         round = now;
         busy.values().removeIf(until -> until <= now);
         ClusterImage image = leader.partitions().image();
+        keptReplicas = image.topicIndex().keptRanges().stream()
+                .flatMap(range -> KeptLogs.topic(image, range.name()).orElseThrow().partition(0).replicas().stream())
+                .collect(Collectors.groupingBy(node -> node, Collectors.counting()));
         Map<String, Seen> next = new HashMap<>();
         for (KeptRange range : image.topicIndex().keptRanges()) {
             Optional<Partition> origin = leader.partitions()
@@ -145,14 +153,29 @@ final class KeptUpkeep {
         return store.change(expected.name(), now -> now.equals(expected) ? next : Optional.of(now));
     }
 
-    /** No tool lists the range's topic, so it follows the reassignments of its origin, or those of the ledger once its origin is deleted. */
-    private static Optional<List<Integer>> wantedReplicas(ClusterImage image, KeptRange range) {
+    /** No tool lists the range's topic, so it follows the reassignments of its origin. Once that is deleted, it leaves the nodes that have been emptied. */
+    private Optional<List<Integer>> wantedReplicas(ClusterImage image, KeptRange range) {
         PartitionImage own = KeptLogs.topic(image, range.name()).orElseThrow().partition(0);
         return image.partition(KeptStore.idOf(range.origin()))
-                .or(() -> Optional.ofNullable(image.topics().get(OwnTopics.MIRROR_LEDGER))
-                        .map(ledger -> ledger.partition(0)))
-                .filter(model -> !model.reassigning() && !model.replicas().isEmpty())
-                .map(PartitionImage::replicas)
+                .map(KeptUpkeep::settledReplicas)
+                .orElseGet(() -> withoutEmptied(image, own.target()))
                 .filter(wanted -> !Set.copyOf(wanted).equals(Set.copyOf(own.target())));
     }
+
+    private static Optional<List<Integer>> settledReplicas(PartitionImage partition) {
+        return Optional.of(partition.replicas()).filter(replicas -> !partition.reassigning() && !replicas.isEmpty());
+    }
+
+    /** The nodes of the ledger take their place. */
+    private Optional<List<Integer>> withoutEmptied(ClusterImage image, List<Integer> replicas) {
+        return Optional.ofNullable(image.topics().get(OwnTopics.MIRROR_LEDGER))
+                .flatMap(ledger -> settledReplicas(ledger.partition(0)))
+                .map(spares -> Stream.concat(
+                                replicas.stream().filter(node -> image.topicIndex().replicasOn(node) > keptReplicas.getOrDefault(node, 0L)),
+                                spares.stream())
+                        .distinct()
+                        .limit(replicas.size())
+                        .toList());
+    }
+
 }

@@ -245,6 +245,18 @@ public final class ClusterMetadataPort implements LocalCluster {
                 .thenApply(image -> require(image, topic));
     }
 
+    @Override
+    public CompletionStage<?> reinstateMirrorTopic(LocalTopic topic, int leaderEpoch, Map<String, String> configs) {
+        return cluster.createTopic(
+                topic.name(),
+                topic.topicId(),
+                Collections.nCopies(topic.partitions(), leaderEpoch),
+                configs,
+                topic.mirror(),
+                topic.sourceTopicId(),
+                placement());
+    }
+
     /** A single node ignores {@code default.replication.factor} here, because a server file from a cluster must not keep it from mirroring. */
     @Override
     public int replicationFactor() {

@@ -56,11 +56,11 @@ record KeptList(String mirror, boolean allTopics, List<KeptItem> items, List<Not
                     + ".");
         }
         Set<String> changedLogs = chosen.stream()
-                .filter(item -> item.cause().isInLog())
+                .filter(item -> item.isInLog())
                 .map(KeptItem::topic)
                 .collect(Collectors.toSet());
         for (KeptItem item : items) {
-            if (item.cause().isInLog() && changedLogs.contains(item.topic()) && !causes.contains(item.cause())) {
+            if (item.isInLog() && changedLogs.contains(item.topic()) && !causes.contains(item.cause())) {
                 throw new Refused(
                         "Nothing was changed, because that can also remove the " + item.cause() + " records of "
                                 + Printable.text(item.topic()) + ". To accept both, add --cause " + item.cause() + ".");
@@ -94,7 +94,7 @@ record KeptList(String mirror, boolean allTopics, List<KeptItem> items, List<Not
                 item.topic(), item.cause().text(), item.recordsText(), Numbers.bytes(item.bytes()), item.untilText()));
         List<String> notes = new ArrayList<>();
         items.stream()
-                .filter(item -> item.cause() == KeptItem.Cause.RECREATED)
+                .filter(item -> item.cause() == KeptItem.Cause.RECREATED && item.isInLog())
                 .forEach(item -> notes.add(
                         item.topic() + ": the new topic is not mirrored until the change is undone or accepted."));
         items.stream()

@@ -1,5 +1,7 @@
 package io.kagami.sim.mirror;
 
+import io.kagami.protocol.status.KeptItem;
+import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.group.core.record.GroupRecord;
 import io.kagami.broker.metadata.core.PartitionImage;
 import io.kagami.broker.metadata.core.TopicImage;
@@ -228,7 +230,7 @@ final class PartitionAudit {
         List<Stored> earlier = seen.getOrDefault(added.base(), List.of());
         boolean known = earlier.stream()
                 .anyMatch(other -> other.records().equals(added.records()) || (compacted && other.spansSame(added)));
-        boolean fresh = !known && !restarted;
+        boolean fresh = !known && !restarted && !isReinstated();
         Batch origin = origin(added);
         if (origin == null
                 && added.next() <= handoverOffset
@@ -271,6 +273,13 @@ final class PartitionAudit {
         }
         copied.put(added.next(), origin);
     }
+
+    /** Whether an undo may have refilled the log of a topic that the source has replaced. */
+    private boolean isReinstated() {
+        return topic.role().lastStop().isUndo()
+                && source.topics.values().stream().noneMatch(each -> each.id.equals(topic.sourceTopicId()));
+    }
+
 
     /** What the source lacks after a handover is restored in another epoch. A transaction whose marker lies above it may become padding. */
     private static boolean isHistory(Stored added, Stored earlier) {

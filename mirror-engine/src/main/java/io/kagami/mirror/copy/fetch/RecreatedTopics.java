@@ -35,7 +35,9 @@ final class RecreatedTopics {
 
     private void write(PartitionFetch part, long mark, String why) {
         Optional<Position> at = mirror.local().position(part.id());
-        if (at.isEmpty()) {
+        if (mirror.cluster().topicWithId(part.id().topicId()).isEmpty()) {
+            return;
+        } else if (at.isEmpty()) {
             mirror.executor().after(RETRY_MS, () -> write(part, mark, why));
             return;
         }
@@ -48,7 +50,7 @@ final class RecreatedTopics {
                         Math.max(end, part.sourceEnd()) - 1,
                         mark,
                         -1,
-                        why + "; the new topic is not mirrored, and the destination keeps its records",
+                        why + "; the destination keeps the old topic's records",
                         null);
         mirror.onLoop(mirror.ledger().add(entry), written -> {}, failure -> {
             LOG.atWarn()

@@ -60,6 +60,7 @@ public final class Discovery {
     private final SourceCluster source;
     private final PartitionLeaders leaders;
     private final TopicStarter starter;
+private final Recreations recreations;
 
     private final ExcludedTopics exclusion;
 
@@ -88,7 +89,8 @@ public final class Discovery {
     /** Why the last round saw only named topics although it needed all, or null. */
     private String listingFailure;
 
-    public Discovery(MirrorContext mirror, SourceCluster source, PartitionLeaders leaders, TopicStarter starter) {
+    public Discovery(MirrorContext mirror, SourceCluster source, PartitionLeaders leaders, TopicStarter starter, Recreations recreations) {
+this.recreations = recreations;
         this.mirror = mirror;
         this.source = source;
         this.leaders = leaders;
@@ -277,6 +279,7 @@ public final class Discovery {
             }
         });
         leaders.local().sourceRefreshed();
+recreations.onRefreshed();
         LeftOutRanges.store(mirror, leaders);
         if (again) {
             again = false;
@@ -306,16 +309,17 @@ public final class Discovery {
         Map<String, Finding.Grown> growing = new TreeMap<>();
         for (Finding finding : findings) {
             if (finding instanceof Finding.NewTopic found) {
-                fresh.add(found.topic());
-                due.add(found.topic());
+                if (!recreations.isReplacing(found.topic())) {
+fresh.add(found.topic());
+}
+due.add(found.topic());
             } else if (finding instanceof Finding.Missing lost) {
                 if (informed) {
                     onSuspicion(lost.topic(), 0, stillMissing, StatusCode.TOPIC_DELETED.of());
                 }
             } else if (finding instanceof Finding.Recreated recreated) {
-                fail(recreated.topic(), 0, StatusCode.TOPIC_RECREATED.of(recreated.is(), recreated.was()));
-                leaders.send(recreated.topic(), leader -> leader.recordRecreation(recreated.topic(), recreated.is()));
-            } else if (finding instanceof Finding.Identified known) {
+                onRecreated(recreated);
+} else if (finding instanceof Finding.Identified known) {
                 identified.put(known.topic(), known.is());
             } else if (finding instanceof Finding.Grown grown) {
                 due.add(grown.topic());
@@ -367,6 +371,14 @@ public final class Discovery {
             mirror.whenDone(starter.startAll(fresh, metadata, Set.of()), this::onCreated);
         }
         return firstTime;
+    }
+
+    private void onRecreated(Finding.Recreated found) {
+        if (!recreations.isOutdated(found.is())) {
+            fail(found.topic(), 0, StatusCode.TOPIC_RECREATED.of(found.is(), found.was()));
+            leaders.send(found.topic(), leader -> leader.recordRecreation(found.topic(), found.is()));
+            recreations.onRecreated(found.topic());
+        }
     }
 
     private void updateMissingTopics() {

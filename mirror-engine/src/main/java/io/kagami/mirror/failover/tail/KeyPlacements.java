@@ -1,5 +1,8 @@
 package io.kagami.mirror.failover.tail;
 
+import java.util.TreeSet;
+import java.util.Set;
+import io.kagami.mirror.ports.TopicCopy;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -106,7 +109,8 @@ final class KeyPlacements {
      * @param begun whether some of them have been appended
      */
     CompletableFuture<KeyPlacement> of(
-            LocalTopic topic, Uuid sourceTopicId, List<Range> ranges, boolean begun, boolean dryRun) {
+            TopicCopy copy, Uuid sourceTopicId, List<Range> ranges, boolean begun, boolean dryRun) {
+LocalTopic topic = copy.topic();
         Extent extent = new Extent(sourceTopicId, ranges.stream().map(Range::to).toList());
         return rows.load().thenCompose(loaded -> {
             Optional<Row> stored = stored(topic, sourceTopicId);
@@ -117,7 +121,7 @@ final class KeyPlacements {
                 // Format version 10 has appended without a placement.
                 return completedFuture(KeyPlacement.STAY);
             } else if (mirror.cluster().supports(Feature.FORMAT_11)) {
-                return survey(topic, extent, ranges)
+                return survey(copy, extent, ranges)
                         .thenCompose(outcome -> stores.run(
                                 () -> rows.load().thenCompose(current -> extend(topic, extent, outcome, dryRun))));
             } else if (ranges.size() != topic.partitions()) {
@@ -155,16 +159,17 @@ final class KeyPlacements {
     }
 
     /** A topic has one survey at a time. It outlasts a request that has stopped waiting, and the next request gets its result or its failure. */
-    private CompletableFuture<Outcome> survey(LocalTopic topic, Extent extent, List<Range> ranges) {
+    private CompletableFuture<Outcome> survey(TopicCopy copy, Extent extent, List<Range> ranges) {
+LocalTopic topic = copy.topic();
         Survey last = surveys.get(topic.topicId());
         if (last != null && last.outcome().isCompletedExceptionally()) {
             return surveys.remove(topic.topicId()).outcome();
         } else if (last != null && last.extent().covers(extent)) {
             return last.outcome();
         } else if (last != null && !last.outcome().isDone()) {
-            return last.outcome().thenCompose(outdated -> survey(topic, extent, ranges));
+            return last.outcome().thenCompose(outdated -> survey(copy, extent, ranges));
         }
-        Survey next = new Survey(extent, run(topic, extent.sourceTopicId(), ranges));
+        Survey next = new Survey(extent, run(copy, extent.sourceTopicId(), ranges));
         surveys.put(topic.topicId(), next);
         next.outcome()
                 .whenComplete((outcome, failure) -> mirror.executor()
@@ -174,51 +179,41 @@ final class KeyPlacements {
         return next.outcome();
     }
 
-    private CompletableFuture<Outcome> run(LocalTopic topic, Uuid sourceTopicId, List<Range> ranges) {
-        KeySurvey survey = new KeySurvey(ranges.size(), topic.partitions());
-        List<MirrorPartition> logs = mirror.partitionsOf(topic);
+    private CompletableFuture<Outcome> run(TopicCopy copy, Uuid sourceTopicId, List<Range> ranges) {
+        KeySurvey survey = new KeySurvey(ranges.size(), copy.topic().partitions());
         return flow.each(
                         IntStream.range(0, ranges.size()).boxed().toList(),
                         1,
-                        partition -> readNew(
-                                survey,
-                                logs.get(partition % logs.size()),
-                                sourceTopicId,
-                                partition,
-                                ranges.get(partition)))
+                        partition -> readNew(survey, copy.topic(), sourceTopicId, partition, ranges.get(partition)))
                 .thenCompose(read -> flow.each(
-                        survey.wanted().isEmpty() ? List.<MirrorPartition>of() : logs,
+                        survey.wanted().isEmpty() ? Set.<Integer>of() : new TreeSet<>(copy.logs().keySet()),
                         PARTITIONS_AT_ONCE,
-                        id -> readOld(survey, id)))
+                        partition -> readOld(survey, copy, partition)))
                 .thenApply(read -> survey.decide());
     }
 
     private CompletableFuture<Long> readNew(
-            KeySurvey survey, MirrorPartition id, Uuid sourceTopicId, int partition, Range range) {
+            KeySurvey survey, LocalTopic topic, Uuid sourceTopicId, int partition, Range range) {
         return flow.iterate(
                 range.from(),
                 next -> next >= range.to() || survey.isFull(),
-                next -> flow.retry(
-                                RETRY_MS,
-                                () -> comparer.leader(id)
-                                        .newKeys(
-                                                id,
-                                                partition,
-                                                new TailRange(0, sourceTopicId, 0, List.of(), next, range.to())))
+                next -> flow.retry(RETRY_MS, () -> comparer.thisNode()
+                                .newKeys(topic.name(), partition, new TailRange(0, sourceTopicId, 0, List.of(), next, range.to()), topic.partitions()))
                         .thenApply(step -> {
                             survey.addNew(partition, step.keys());
                             return step.nextOffset();
                         }));
     }
 
-    private CompletableFuture<OldKeyStep> readOld(KeySurvey survey, MirrorPartition id) {
+    private CompletableFuture<OldKeyStep> readOld(KeySurvey survey, TopicCopy copy, int partition) {
         List<Long> wanted = survey.wanted();
+        MirrorPartition log = copy.logs().get(partition);
         return flow.iterate(
                 new OldKeyStep(0, false, null),
                 OldKeyStep::ended,
-                last -> flow.retry(RETRY_MS, () -> comparer.leader(id).oldKeys(id, last.nextOffset(), wanted))
+                last -> flow.retry(RETRY_MS, () -> comparer.leader(log).oldKeys(log, partition, copy.topic().partitions(), last.nextOffset(), wanted))
                         .thenApply(step -> {
-                            survey.addOld(id.partition(), step.keys());
+                            survey.addOld(partition, step.keys());
                             return step;
                         }));
     }

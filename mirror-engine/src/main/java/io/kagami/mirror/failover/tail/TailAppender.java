@@ -1,5 +1,6 @@
 package io.kagami.mirror.failover.tail;
 
+import io.kagami.mirror.ports.TopicCopy;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.Failpoint;
@@ -81,7 +82,8 @@ public final class TailAppender {
      * @param ranges by source partition
      */
     public CompletableFuture<KeyPlacement> place(
-            LocalTopic topic, Uuid sourceTopicId, List<Range> ranges, boolean dryRun) {
+            TopicCopy copy, Uuid sourceTopicId, List<Range> ranges, boolean dryRun) {
+LocalTopic topic = copy.topic();
         if (sourceTopicId.equals(topic.sourceTopicId())
                 || topic.sourceTopicId().equals(Uuid.ZERO_UUID)
                 || ranges.stream().allMatch(range -> range.from() >= range.to())) {
@@ -94,7 +96,7 @@ public final class TailAppender {
                             .anyMatch(row -> row.getKey().startsWith(topic.name() + "/")
                                     && row.getValue().stopId() == topic.desiredIndex()
                                     && row.getValue().sourceTopicId().equals(sourceTopicId));
-                    return placements.of(topic, sourceTopicId, ranges, begun, dryRun);
+                    return placements.of(copy, sourceTopicId, ranges, begun, dryRun);
                 }));
     }
 

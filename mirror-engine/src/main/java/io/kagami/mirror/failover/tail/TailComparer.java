@@ -91,6 +91,11 @@ final class TailComparer {
         return leader(id, SALVAGE_TIMEOUT_MS);
     }
 
+    /** For a call that needs no log. */
+    PushCalls thisNode() {
+        return peers.on(mirror.leadership().self(), PushCalls.class, mirror.name(), SALVAGE_TIMEOUT_MS);
+    }
+
     private PushCalls leader(MirrorPartition id, long timeoutMs) {
         int node = mirror.leadership().leader(id);
         if (node == Leadership.NONE) {

@@ -225,8 +225,7 @@ public final class TailSalvage {
         return flow.within(
                 Math.max(0, deadlineMs - mirror.executor().elapsedMs()),
                 tails.appender()
-                        .place(
-                                topic.get(0).topic(),
+                        .place(mirror.copyOf(topic.get(0).topic()),
                                 topic.get(0).key().topicId(),
                                 ranges,
                                 options.contains(Permit.DRY_RUN)),

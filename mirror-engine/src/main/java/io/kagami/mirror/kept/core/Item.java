@@ -1,5 +1,6 @@
 package io.kagami.mirror.kept.core;
 
+import io.kagami.protocol.status.KeptItem;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.KeptId;
 import io.kagami.protocol.status.KeptItem.Cause;
@@ -46,6 +47,11 @@ public record Item(
         return prefix(topic, cause) + range;
     }
 
+    /** Of a predecessor's configs and group offsets. Its ranges are items of their own. */
+    public static String idOfPredecessor(String topic, Uuid topicId) {
+        return prefix(topic, Cause.RECREATED) + KeptItem.SAVED + "topic-" + topicId;
+    }
+
     public static Optional<KeptId> keptIdOf(String id) {
         return KeptId.parse(id.substring(id.lastIndexOf('/') + 1));
     }
@@ -83,7 +89,7 @@ public record Item(
 
     /** Whether the ID is that of a range or a file, rather than of records in the topic's log. */
     public static boolean isSaved(String id) {
-        return Stream.of(
+return KeptItem.isSaved(id) || Stream.of(
                         Cause.DELETED,
                         Cause.RECREATED,
                         Cause.CONFIG_HELD,
@@ -97,7 +103,8 @@ public record Item(
     /** Whether something on the source has caused it, rather than a command on this cluster. */
     boolean isCausedBySource() {
         return !isSaved(id)
-                || cause == Cause.UNREAD_DELETED
+                || cause == Cause.RECREATED
+|| cause == Cause.UNREAD_DELETED
                 || cause == Cause.BEFORE_GAP
                 || cause == Cause.SOURCE_TRUNCATED;
     }

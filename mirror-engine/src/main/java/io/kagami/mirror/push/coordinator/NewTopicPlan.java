@@ -20,10 +20,8 @@ import java.util.OptionalInt;
  * Decides the replicas and overrides of a topic that a push creates in place of none, or of one that a client has created. Kafka's defaults are one
  * replica and no minimum ISR, so a topic that returns to its source gets what it had there. Used on the mirror's loop only.
  */
-record NewTopicPlan(PushPeers peers, LocalTopic local, Topic target, boolean undo) {
-    private DestinationConfigs own() {
-        return peers.localConfigs(local.name());
-    }
+record NewTopicPlan(PushPeers peers, LocalTopic local, DestinationConfigs own, Topic target, boolean undo) {
+
 
     /** Whether the topic was mirrored from the target. */
     private boolean returns() {

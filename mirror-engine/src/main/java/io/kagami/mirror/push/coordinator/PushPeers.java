@@ -1,5 +1,6 @@
 package io.kagami.mirror.push.coordinator;
 
+import io.kagami.mirror.ports.TopicCopy;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -140,17 +141,13 @@ record PushPeers(
 
     /** See {@link PushCalls#outlook}. */
     CompletableFuture<PushOutlook> outlook(
-            LocalTopic topic,
-            ToLongFunction<MirrorPartition> from,
-            Map<String, String> retention,
-            long compactionLagMs) {
+            TopicCopy copy, ToLongFunction<MirrorPartition> from, Map<String, String> retention, long compactionLagMs) {
         return flow().each(
-                        mirror.cluster().supports(Feature.FORMAT_11)
-                                ? mirror.partitionsOf(topic)
-                                : List.<MirrorPartition>of(),
+                        mirror.cluster().supports(Feature.FORMAT_11) ? mirror.partitionsOf(copy.topic()) : List.<MirrorPartition>of(),
                         PARTITIONS_AT_ONCE,
-                        id -> atLeader(
-                                id, leader -> leader.outlook(id, from.applyAsLong(id), retention, compactionLagMs)))
+                        id -> copy.log(id.partition())
+                                .map(log -> atLeader(log, leader -> leader.outlook(log, from.applyAsLong(id), retention, compactionLagMs)))
+                                .orElse(completedFuture(PushCalls.Outlook.EMPTY)))
                 .thenApply(PushOutlook::new);
     }
 

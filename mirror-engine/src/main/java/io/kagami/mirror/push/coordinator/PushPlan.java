@@ -215,7 +215,7 @@ final class PushPlan {
     }
 
     private NewTopicPlan newTopic() {
-        return new NewTopicPlan(peers, local, target, undo);
+        return new NewTopicPlan(peers, local, peers.localConfigs(local.name()), target, undo);
     }
 
     /** Whether the push may replace a topic that a client has created anew, perhaps with the target's defaults. */
@@ -559,7 +559,7 @@ final class PushPlan {
             return completedFuture(null);
         }
         FinalConfigs last = configs().last();
-        return peers.outlook(local, this::firstOffset, Map.of(), noFillers == null ? last.compactionLagMs() : -1)
+        return peers.outlook(peers.mirror().copyOf(local), this::firstOffset, Map.of(), noFillers == null ? last.compactionLagMs() : -1)
                 .thenCompose(outlook -> {
                     traces = outlook.traces();
                     notices.addAll(Traces.notices(traces));

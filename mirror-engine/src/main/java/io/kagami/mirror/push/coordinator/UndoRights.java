@@ -1,5 +1,7 @@
 package io.kagami.mirror.push.coordinator;
 
+import java.util.stream.Stream;
+import io.kagami.mirror.ports.TopicCopy;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.Texts;
@@ -15,7 +17,7 @@ import java.util.stream.Collectors;
 import org.apache.kafka.common.acl.AclOperation;
 
 /** Finds all rights that the undo of one topic lacks on the source, so that one change of the ACLs is enough. Used on the mirror's loop only. */
-record UndoRights(PushPeers peers, LocalTopic local, Topic topic) {
+record UndoRights(PushPeers peers, TopicCopy copy, Topic topic) {
     private static final List<AclOperation> ON_TOPIC = List.of(
             AclOperation.READ,
             AclOperation.WRITE,
@@ -34,10 +36,12 @@ record UndoRights(PushPeers peers, LocalTopic local, Topic topic) {
 
     /** Fails with a {@link Halt} that names them. */
     CompletableFuture<Void> require() {
-        CompletableFuture<Boolean> creates = peers.topics().mayCreate(topic, local.partitions());
-        CompletableFuture<Boolean> marks = peers.topics().mayWriteMarkers(local.name());
-        CompletableFuture<List<String>> groups = new HandoverGroups(peers, List.of(local.name())).denied();
-        CompletableFuture<Boolean> seesCleaner = peers.mirror().compacted(local.name())
+        CompletableFuture<Boolean> creates = peers.topics().mayCreate(topic, copy.topic().partitions());
+        CompletableFuture<Boolean> marks = peers.topics().mayWriteMarkers(copy.name());
+        CompletableFuture<List<String>> groups = new HandoverGroups(peers, List.of(copy.name())).denied()
+ .thenCombine(peers.deniedGroups(copy.keptGroups().stream().filter(peers.mirror().config().syncs().groups()::matches).toList()),
+ (present, kept) -> Stream.concat(present.stream(), kept.stream()).distinct().sorted().toList());
+        CompletableFuture<Boolean> seesCleaner = peers.mirror().compacted(copy.overrides())
                 ? peers.topics().mayDescribeBroker(topic.controller())
                 : completedFuture(true);
         return CompletableFuture.allOf(creates, marks, groups, seesCleaner).thenRun(() -> {

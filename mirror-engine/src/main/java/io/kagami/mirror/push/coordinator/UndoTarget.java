@@ -1,5 +1,6 @@
 package io.kagami.mirror.push.coordinator;
 
+import io.kagami.mirror.ports.TopicCopy;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.Texts;
@@ -45,6 +46,10 @@ public final class UndoTarget {
         this.peers = peers;
     }
 
+    private DestinationConfigs configsOf(TopicCopy copy) {
+        return peers.mirror().destinationConfigs(copy.overrides());
+    }
+
     /** @param credentials the undo's own, or none */
     public UndoTarget with(Map<String, String> credentials) {
         return new UndoTarget(peers.with(peers.client().with(credentials)));
@@ -62,11 +67,11 @@ public final class UndoTarget {
     }
 
     /** Fails with a {@link Halt} if a right is missing. */
-    public CompletableFuture<State> read(LocalTopic local) {
+    public CompletableFuture<State> read(TopicCopy copy) {
         return peers.topics()
-                .describe(local.name())
+                .describe(copy.name())
                 .thenCompose(topic -> {
-                    UndoRights rights = new UndoRights(peers, local, topic);
+                    UndoRights rights = new UndoRights(peers, copy, topic);
                     return rights.seemComplete()
                             ? completedFuture(topic)
                             : rights.require().thenApply(allowed -> topic);
@@ -75,10 +80,10 @@ public final class UndoTarget {
                     return topic.exists()
                             ? peers.logsOf(topic)
                                     .thenCombine(
-                                            peers.topics().configs(local.name(), topic.controller()),
+                                            peers.topics().configs(copy.name(), topic.controller()),
                                             (logs, configs) -> new State(topic, logs, configs))
                             : peers.topics()
-                                    .template(topic, local.partitions())
+                                    .template(topic, copy.topic().partitions())
                                     .thenApply(template -> new State(
                                             topic,
                                             List.of(),
@@ -90,9 +95,9 @@ public final class UndoTarget {
     }
 
     /** Completes with the cost of the push, or fails with a {@link Halt}. */
-    public CompletableFuture<PushCost> check(LocalTopic local, State state, boolean acceptsMarkers) {
-        DestinationConfigs own = peers.localConfigs(local.name());
-        TargetConfigs configs = template(local, state).configs();
+    public CompletableFuture<PushCost> check(TopicCopy copy, State state, boolean acceptsMarkers) {
+        DestinationConfigs own = configsOf(copy);
+        TargetConfigs configs = template(copy, state).configs();
         List<String> conflicts = conflicts(new FinalConfigs(configs, own, false).shorterRetention());
         if (state.topic().exists() && state.topic().id().equals(Uuid.ZERO_UUID)) {
             throw new Halt(StatusCode.PUSH_UNSUPPORTED.of("the topic has no ID; raise inter.broker.protocol.version"));
@@ -103,29 +108,29 @@ public final class UndoTarget {
         if (!conflicts.isEmpty()) {
             throw new Halt(StatusCode.HANDOVER_DELETES.of(Texts.some(conflicts)));
         }
-        if (template(local, state).replicas() > state.topic().brokers().size()) {
+        if (template(copy, state).replicas() > state.topic().brokers().size()) {
             throw new Halt(StatusCode.UNDO_NOT_BEGUN.of("the topic has "
                     + state.topic().replicas() + " replicas, and fewer brokers of the source are running"));
         }
-        return new UndoRights(peers, local, state.topic())
+        return new UndoRights(peers, copy, state.topic())
                 .require()
-                .thenCompose(allowed -> new HandoverGroups(peers, List.of(local.name())).otherTypes())
+                .thenCompose(allowed -> new HandoverGroups(peers, List.of(copy.name())).otherTypes())
                 .thenAccept(UndoTarget::refuse)
-                .thenCompose(accepted -> checkPush(local, state, acceptsMarkers));
+                .thenCompose(accepted -> checkPush(copy, state, acceptsMarkers));
     }
 
-    private CompletableFuture<PushCost> checkPush(LocalTopic local, State state, boolean acceptsMarkers) {
-        DestinationConfigs own = peers.localConfigs(local.name());
+    private CompletableFuture<PushCost> checkPush(TopicCopy copy, State state, boolean acceptsMarkers) {
+        DestinationConfigs own = configsOf(copy);
         Topic topic = state.topic();
-        Template template = template(local, state);
+        Template template = template(copy, state);
         FinalConfigs last = new FinalConfigs(template.configs(), own, false);
-        ConfigTrial trial = new ConfigTrial(peers.topics(), topic, local.partitions(), template);
+        ConfigTrial trial = new ConfigTrial(peers.topics(), topic, copy.topic().partitions(), template);
         Map<String, String> retention = retention(template.configs(), own);
         PushConfigs sweeping = new PushConfigs(last, PushConfigs.sealBytes(last));
         return new TargetCleaner(peers)
                 .obstacle(trial, sweeping, true)
                 .thenCompose(noFillers -> peers.outlook(
-                                local, id -> 0, retention, noFillers.isEmpty() ? last.compactionLagMs() : -1)
+                                copy, id -> 0, retention, noFillers.isEmpty() ? last.compactionLagMs() : -1)
                         .thenCompose(outlook -> {
                             refuse(outlook.unfilledGaps(last, noFillers.orElse(null))
                                     .filter(cause -> !acceptsMarkers)
@@ -137,7 +142,7 @@ public final class UndoTarget {
                         })
                         .thenCompose(fits -> peers.flow()
                                 .each(
-                                        peers.mirror().partitionsOf(local),
+                                        new TreeMap<>(copy.logs()).values(),
                                         PushPeers.PARTITIONS_AT_ONCE,
                                         id -> peers.atLeader(
                                                 id, leader -> leader.estimate(id, retention, noFillers.isEmpty()))))
@@ -145,16 +150,16 @@ public final class UndoTarget {
     }
 
     /** What the source's topic has before the push changes its configs. Throws a {@link Halt} if the source has too few brokers. */
-    private Template template(LocalTopic local, State state) {
-        NewTopicPlan plan = new NewTopicPlan(peers, local, state.topic(), true);
+    private Template template(TopicCopy copy, State state) {
+        NewTopicPlan plan = new NewTopicPlan(peers, copy.topic(), configsOf(copy), state.topic(), true);
         Template present = new Template(state.topic().replicas(), state.configs());
         return !state.topic().exists() || plan.isReplaced() ? plan.from(present) : present;
     }
 
     /** Says with which replicas and overrides a deleted or recreated topic returns. */
-    public Notice creation(LocalTopic local, State state) {
-        return SourceReplicas.of(peers.localConfigs(local.name())).isPresent()
-                ? new NewTopicPlan(peers, local, state.topic(), true).notice(template(local, state))
+    public Notice creation(TopicCopy copy, State state) {
+        return SourceReplicas.of(configsOf(copy)).isPresent()
+                ? new NewTopicPlan(peers, copy.topic(), configsOf(copy), state.topic(), true).notice(template(copy, state))
                 : StatusCode.UNDO_LACKS_SETTINGS.of();
     }
 
@@ -165,15 +170,15 @@ public final class UndoTarget {
     }
 
     /** The configs that the handover would change on the source. A null value removes an override. */
-    public Map<String, String> changes(LocalTopic local, State state) {
-        TargetConfigs configs = state.topic().exists() ? template(local, state).configs() : state.configs();
-        FinalConfigs last = new FinalConfigs(configs.original(), peers.localConfigs(local.name()), false);
+    public Map<String, String> changes(TopicCopy copy, State state) {
+        TargetConfigs configs = state.topic().exists() ? template(copy, state).configs() : state.configs();
+        FinalConfigs last = new FinalConfigs(configs.original(), configsOf(copy), false);
         return new ConfigChanges(new PushConfigs(last, 0), List.of()).afterHandover(configs);
     }
 
     /** Whether this cluster retains more than the source will. */
-    public boolean keepsHistory(LocalTopic local, State state) {
-        return !retention(template(local, state).configs(), peers.localConfigs(local.name()))
+    public boolean keepsHistory(TopicCopy copy, State state) {
+        return !retention(template(copy, state).configs(), configsOf(copy))
                 .isEmpty();
     }
 
@@ -195,12 +200,12 @@ public final class UndoTarget {
     }
 
     /** The groups that have members on either cluster, of those that read the topic or whose offsets the handover must set. */
-    public CompletableFuture<Set<String>> activeGroups(LocalTopic local, State state) {
+    public CompletableFuture<Set<String>> activeGroups(TopicCopy copy, State state) {
         Set<String> active = new TreeSet<>();
         return (state.topic().exists()
                         ? peers.readers().of(state.topic()).thenAccept(readers -> active.addAll(readers.active()))
                         : completedFuture(null))
-                .thenCompose(listed -> groups(local))
+                .thenCompose(listed -> groups(copy))
                 .thenCompose(groups -> peers.flow()
                         .each(
                                 groups.keySet(),
@@ -216,13 +221,13 @@ public final class UndoTarget {
     }
 
     /** The groups of the topic on this cluster that the mirror selects. */
-    public CompletableFuture<Map<String, LocalGroups.Standing>> groups(LocalTopic local) {
+    public CompletableFuture<Map<String, LocalGroups.Standing>> groups(TopicCopy copy) {
         return peers.flow()
-                .on(peers.mirror().groups().standings(Set.of(local.name())))
+                .on(peers.mirror().groups().standings(Set.of(copy.name())))
                 .thenApply(all -> {
                     Map<String, LocalGroups.Standing> selected = new TreeMap<>(all);
-                    selected.keySet()
-                            .removeIf(group ->
+                    copy.keptGroups().forEach(group -> selected.putIfAbsent(group, LocalGroups.Standing.NONE));
+selected.keySet().removeIf(group ->
                                     !peers.mirror().config().syncs().groups().matches(group));
                     return selected;
                 });

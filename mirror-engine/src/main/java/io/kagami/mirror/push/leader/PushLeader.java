@@ -211,25 +211,22 @@ public final class PushLeader implements PushCalls {
     }
 
     @Override
-    public CompletionStage<NewKeyStep> newKeys(MirrorPartition partition, int sourcePartition, TailRange range) {
-        SourceKey key = new SourceKey(partition.topic(), range.sourceTopicId(), sourcePartition);
-        int partitions = context.partitionsOf(partition);
+    public CompletionStage<NewKeyStep> newKeys(String topic, int sourcePartition, TailRange range, int oldPartitions) {
+        SourceKey key = new SourceKey(topic, range.sourceTopicId(), sourcePartition);
         return context.client()
-                .metadata(partition.topic())
-                .thenCompose(leaders -> context.comparer()
+                .metadata(topic).thenCompose(leaders -> context.comparer()
                         .read(
                                 key,
                                 range.fromOffset(),
                                 range.toOffset(),
-                                read -> completedFuture(KeyScans.ofNew(read, range.fromOffset(), partitions))));
+                                read -> completedFuture(KeyScans.ofNew(read, range.fromOffset(), oldPartitions))));
     }
 
     @Override
-    public CompletionStage<OldKeyStep> oldKeys(MirrorPartition partition, long fromOffset, List<Long> wanted) {
-        LeaderLog log = logOf(partition);
-        int partitions = context.partitionsOf(partition);
-        return CompletableFuture.supplyAsync(
-                () -> KeyScans.ofOld(log, fromOffset, partition.partition(), partitions, new HashSet<>(wanted)),
+    public CompletionStage<OldKeyStep> oldKeys(MirrorPartition id, int partition, int partitions, long fromOffset, List<Long> wanted) {
+        LeaderLog log = logOf(id);
+return CompletableFuture.supplyAsync(
+                () -> KeyScans.ofOld(log, fromOffset, partition, partitions, new HashSet<>(wanted)),
                 mirror.pushes().readers(log.view(), fromOffset));
     }
 

@@ -1,5 +1,9 @@
 package io.kagami.mirror.runtime.coordinator;
 
+import org.apache.kafka.common.Uuid;
+import io.kagami.mirror.sync.offsets.core.GroupPosition;
+import io.kagami.mirror.undo.coordinator.TopicReplacements;
+import io.kagami.mirror.undo.coordinator.Predecessors;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -140,7 +144,9 @@ public final class MirrorCoordinator implements CoordinatorCalls {
                 configs.sourceConfigs(),
                 syncs.aclGate(),
                 this::beforeRejoin);
-        this.discovery = new Discovery(mirror, source, leaders, starter);
+        Predecessors predecessors = new Predecessors(mirror);
+        TopicReplacements replacements = new TopicReplacements(mirror, term, source, leaders, predecessors, new Steps());
+        this.discovery = new Discovery(mirror, source, leaders, starter, replacements);
         syncs.covered().discoverWith(discovery::run);
         this.checkpoints = new LagCheckpoints(mirror, source, leaders, syncs, lags);
         this.cuts = new ConsistentCuts(mirror, source, leaders, syncs, this::hasReceipt, discovery::run);
@@ -161,8 +167,8 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         this.restores = new Restores(mirror, source, leaders, syncs.failoverChanges());
         this.pushes = new Pushes(mirror, term, source.asTarget(), peers, syncs, tails, this::beforeRejoin);
         this.operations = new Operations(mirror, term, this::command);
-        this.undos = new Undos(mirror, source, leaders, syncs, pushes, tails, operations::submit);
-        this.kept = new KeptRecords(mirror, term, source, leaders, configs, new AcceptSteps());
+        this.undos = new Undos(mirror, source, leaders, syncs, pushes, tails, predecessors, replacements, operations::submit);
+        this.kept = new KeptRecords(mirror, term, source, leaders, configs, predecessors, new Steps());
         this.descriptions = new Descriptions(mirror, source, assessor, receipts, tails::sourceEnds, kept::latest);
     }
 
@@ -552,7 +558,17 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         syncs.close();
     }
 
-    private final class AcceptSteps implements KeptRecords.Commands {
+    private final class Steps implements KeptRecords.Commands, TopicReplacements.Steps {
+        @Override
+        public Map<String, Map<Integer, GroupPosition>> coveredOffsets(Uuid topicId) {
+            return syncs.covered().offsetsOf(topicId);
+        }
+
+        @Override
+        public void discover() {
+            discovery.run();
+        }
+
         @Override
         public CompletionStage<MirrorOperation> submit(OperationRequest request) {
             return operations.submit(request);

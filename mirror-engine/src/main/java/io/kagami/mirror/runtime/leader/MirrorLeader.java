@@ -1,5 +1,9 @@
 package io.kagami.mirror.runtime.leader;
 
+import io.kagami.mirror.ports.LocalCluster;
+import io.kagami.mirror.ports.LocalPartitions;
+import io.kagami.mirror.ports.KeptRange;
+import io.kagami.protocol.status.KeptItem;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.log.core.Removal;
@@ -69,6 +73,8 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** The entry point of this package: runs the partitions that this broker leads for one mirror, and serves requests about them. Used on the mirror's loop only. */
 public final class MirrorLeader implements LeaderCalls {
+private static final int KEPT_LOGS_AT_ONCE = 16;
+
     private static final long RELOAD_AFTER_MS = 1000;
     private static final long LOAD_RETRY_MS = 500;
     private static final int REPORTS_IN_FLIGHT = 1000;
@@ -436,6 +442,18 @@ public final class MirrorLeader implements LeaderCalls {
                                 each.getValue()))
                         .reduce(RemovalCount.NONE, RemovalCount::plus),
                 local ? mirror.pushes().readers() : mirror.pushes().bucketReaders());
+    }
+
+    @Override
+    public CompletionStage<List<KeptLog>> keepLogs(List<MirrorPartition> partitions, KeptItem.Cause cause) {
+        return mirror.flow().each(partitions, KEPT_LOGS_AT_ONCE, id -> {
+            LocalPartitions.Position log = mirror.local()
+                    .position(id)
+                    .orElseThrow(() -> new LocalCluster.Refused(Errors.NOT_LEADER_OR_FOLLOWER.code(), "the log of " + id + " is offline, or its leader is changing"));
+            return mirror.local()
+                    .salvage(id, KeptRange.Purpose.of(cause), log.startOffset(), log.endOffset())
+                    .thenApply(kept -> new KeptLog(id.partition(), log.endOffset(), log.leaderEpoch(), kept.orElse(null)));
+        });
     }
 
     @Override

@@ -1,5 +1,7 @@
 package io.kagami.mirror.sync.configs;
 
+import io.kagami.mirror.ports.LocalCluster.TopicDelta;
+import java.util.function.Supplier;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -99,15 +101,16 @@ public final class ConfigSync {
     /** Only the coordinator changes configs. The other nodes read the source's to decide what they may delete from their own logs. */
     private boolean coordinating;
 
-    private final HoldReview review;
+    private final Supplier<List<TopicDelta>> deltas;
+private final HoldReview review;
     private final HarmlessChanges harmless;
 
     public ConfigSync(MirrorContext mirror, SourceCluster source, PartitionLeaders leaders) {
         this.review = new HoldReview(mirror, source, leaders);
         this.harmless = new HarmlessChanges(mirror, source, leaders);
         this.mirror = mirror;
-
-        this.configs = new SourceConfigs(mirror, source);
+this.deltas = mirror.cluster().topicDeltas(mirror.name());
+this.configs = new SourceConfigs(mirror, source);
         this.timer = new SyncTimer(
                 mirror, MirrorMeters.CONFIGS, () -> mirror.options().refreshIntervalMs(), this::round);
     }
@@ -308,6 +311,7 @@ public final class ConfigSync {
 
     /** The topic keeps what the source deletes until an operator accepts, even if the source reverts its change. */
     public void holdStart(String topic) {
+forgetReplaced();
         if (!isStartHeld(topic)) {
             heldStarts.add(topic);
             timer.now();
@@ -338,7 +342,21 @@ public final class ConfigSync {
                 .isPresent();
     }
 
+    /** A name can pass to another topic between two rounds, which must inherit no hold and no config. */
+    private void forgetReplaced() {
+        for (TopicDelta delta : deltas.get()) {
+            if (delta.before() != null && (delta.after() == null || !delta.after().topicId().equals(delta.before().topicId()))) {
+                heldStarts.remove(delta.name());
+                accepted.remove(delta.name());
+                restored.remove(delta.name());
+                cleaningValues.remove(delta.name());
+                configs.forget(delta.name());
+            }
+        }
+    }
+
     private CompletableFuture<Outcome> round() {
+        forgetReplaced();
         Set<LocalTopic> all = new HashSet<>(mirror.cluster().topicsOf(mirror.name()));
         Set<String> names = new TreeSet<>();
         all.forEach(topic -> names.add(topic.name()));

@@ -420,6 +420,11 @@ public final class CoveredOffsets {
                 .ifPresent(topic -> store.retainOffsets(topic.topicId(), key -> false));
     }
 
+    /** Those of the newest covered round, by group and partition. */
+    public Map<String, Map<Integer, GroupPosition>> offsetsOf(Uuid topicId) {
+        return store.offsetsWithin(topicId, Map.of());
+    }
+
     /** Drops the offsets of a topic that is about to be mirrored again. A late round or a new coordinator can have undone {@link #onReceipt}. */
     public CompletableFuture<Void> forget(Uuid topicId) {
         coverage.forget(topicId);

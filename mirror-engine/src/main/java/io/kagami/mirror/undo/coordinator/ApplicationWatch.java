@@ -1,5 +1,6 @@
 package io.kagami.mirror.undo.coordinator;
 
+import io.kagami.mirror.ports.TopicCopy;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.push.coordinator.UndoTarget;
@@ -29,7 +30,7 @@ final class ApplicationWatch {
     }
 
     /** Empty if the topic has had no write for some time, and its groups have no members. */
-    CompletableFuture<Optional<String>> users(LocalTopic topic, UndoTarget.State source) {
+    CompletableFuture<Optional<String>> users(TopicCopy topic, UndoTarget.State source) {
         SourceUse.Reading reading = new SourceUse.Reading(
                 topic.name(),
                 source.topic().id(),

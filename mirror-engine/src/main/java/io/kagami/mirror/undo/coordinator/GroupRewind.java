@@ -1,5 +1,6 @@
 package io.kagami.mirror.undo.coordinator;
 
+import java.util.stream.Collectors;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -32,10 +33,8 @@ record GroupRewind(UndoContext context, LocalTopic topic, OffsetTargets targets)
                         .sorted()
                         .map(group -> {
                             Standing standing = standings.getOrDefault(group, Standing.NONE);
-                            Map<Integer, GroupPosition> current = new TreeMap<>();
-                            standing.offsets().forEach((at, position) -> current.put(at.partition(), position));
-                            return new Move(group, standing, targets.changes(group, current));
-                        })
+                            return new Move(group, standing, targets.changes(group, byPartition(standing)));
+})
                         .filter(move -> !move.changes().isEmpty())
                         .toList());
     }
@@ -46,13 +45,16 @@ record GroupRewind(UndoContext context, LocalTopic topic, OffsetTargets targets)
 
     /** The groups that would read records again. */
     CompletableFuture<List<String>> preview() {
-        return moves().thenApply(moves -> moves.stream()
-                .filter(move -> move.changes().entrySet().stream()
-                        .anyMatch(change ->
-                                change.getValue().offset() < move.standing().offset(at(change.getKey()))))
-                .map(Move::group)
-                .toList());
+        return moves().thenApply(moves -> targets.rewound(
+                moves.stream().collect(Collectors.toMap(Move::group, move -> byPartition(move.standing())))));
     }
+
+    private static Map<Integer, GroupPosition> byPartition(Standing standing) {
+        Map<Integer, GroupPosition> offsets = new TreeMap<>();
+        standing.offsets().forEach((at, position) -> offsets.put(at.partition(), position));
+        return offsets;
+    }
+
 
     /** It can be repeated, and fails if a group has committed meanwhile. */
     CompletableFuture<Void> run(List<PartitionStatus> statuses) {

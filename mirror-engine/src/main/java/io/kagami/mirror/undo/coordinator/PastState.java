@@ -41,7 +41,11 @@ record PastState(MirrorContext mirror, BackupPoints.Point point, Optional<PastCu
         return point.topics().get(name);
     }
 
-    int partitions(String name) {
+    Uuid topicId(String name) {
+return topic(name).topicId();
+}
+
+int partitions(String name) {
         return topic(name).logs().size();
     }
 

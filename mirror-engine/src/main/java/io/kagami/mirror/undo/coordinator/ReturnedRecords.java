@@ -1,5 +1,6 @@
 package io.kagami.mirror.undo.coordinator;
 
+import java.util.stream.IntStream;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -28,16 +29,16 @@ record ReturnedRecords(MirrorContext mirror, String topic, UndoPlan plan) {
                 .thenCompose(acknowledged -> mirror.flow().each(plan.files(), AT_ONCE, this::remove))
                 .thenCompose(removed -> mirror.flow()
                         .each(
-                                plan.rewrites().keySet().stream()
-                                        .flatMap(partition -> mirror
+                                IntStream.range(0, plan.mirroredEnds().size()).boxed()
+.flatMap(partition -> mirror
                                                 .saved()
                                                 .keptOf(new MirrorPartition(
                                                         mirror.name(), topic, plan.topicId(), partition))
                                                 .stream())
-                                        .filter(range -> range.cause().isPurge())
+                                        .filter(range -> range.cause().isPurge() || range.cause() == Cause.RECREATED)
                                         .toList(),
                                 AT_ONCE,
-                                this::settleByPoint));
+                                this::settle));
     }
 
     private CompletionStage<Void> remove(LogRewrite.SavedFile file) {
@@ -53,16 +54,28 @@ record ReturnedRecords(MirrorContext mirror, String topic, UndoPlan plan) {
                 });
     }
 
-    /** Purged records from after the point are among those that the undo has removed, so no later undo may return them. */
-    private CompletionStage<Void> settleByPoint(KeptRange range) {
-        LogRewrite.Rewind point =
-                plan.rewrites().get(range.origin().partition()).rewind();
-        if (point == null || range.begunAtMs() > point.beganAtMs() || range.toOffset() <= point.startOffset()) {
+    /** A replacement that this undo has overtaken leaves ranges that only repeat the log. */
+    private CompletionStage<Void> settle(KeptRange range) {
+        int partition = range.origin().partition();
+        if (plan.hasPoint()) {
+            return settleByPoint(range, plan.rewrites().get(partition).rewind());
+        }
+        return range.cause() == Cause.RECREATED && range.toOffset() <= plan.mirroredEnds().get(partition)
+                ? mirror.saved().end(range.id())
+                : completedFuture(null);
+    }
+
+    /** Records from after the point are among those that the undo has removed, so no later undo may return them. */
+    private CompletionStage<Void> settleByPoint(KeptRange range, LogRewrite.Rewind point) {
+if ( range.begunAtMs() > point.beganAtMs() || range.toOffset() <= point.startOffset()) {
             return completedFuture(null);
         }
-        boolean returned = point.topicId().equals(plan.topicId())
-                && point.startOffset() <= range.fromOffset()
-                && range.toOffset() <= point.endOffset();
-        return returned ? mirror.saved().end(range.id()) : mirror.saved().relabel(range.id(), Cause.UNDONE);
-    }
+        long returnedEnd = point.topicId().equals(plan.topicId()) && point.startOffset() <= range.fromOffset()
+                ? Math.min(range.toOffset(), point.endOffset())
+                : 0;
+        return mirror.saved().relabel(range.id(), Cause.UNDONE)
+                .thenCompose(relabeled -> returnedEnd <= range.fromOffset()
+                        ? completedFuture(null)
+                        : mirror.saved().end(new KeptId(range.name(), range.fromOffset(), returnedEnd)));
+}
 }

@@ -1,5 +1,8 @@
 package io.kagami.mirror.undo.coordinator;
 
+import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.mirror.undo.core.OffsetTargets;
+import io.kagami.mirror.undo.core.Predecessor.Displaced;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.loop.Halt;
@@ -62,12 +65,19 @@ record StoppedTopic(UndoContext context, LocalTopic topic) {
                         : context.retry(
                                 () -> context.mirror().cluster().configs().alter(topic.name(), configs)))
                 .thenCompose(altered -> positions())
-                .thenCompose(ends -> context.retry(() -> context.statuses(topic)
-                        .thenCompose(statuses -> new GroupRewind(
-                                        context,
-                                        topic,
-                                        TopicReview.offsetTargets(topic.name(), plan(), statuses, ends, own, past))
-                                .run(statuses))));
+                .thenCompose(ends -> context.retry(() -> context.statuses(topic).thenCompose(statuses -> {
+                    List<Long> starts = TopicReview.startsOf(statuses);
+                    return restoreKeptOffsets(statuses, starts, ends).thenCompose(restored -> new GroupRewind(
+                                    context, topic, TopicReview.offsetTargets(topic.name(), plan(), starts, ends, own, past))
+                            .run(statuses));
+                })));
+    }
+
+    private CompletableFuture<Void> restoreKeptOffsets(List<PartitionStatus> statuses, List<Long> starts, List<Long> ends) {
+        return context.predecessors()
+                .reinstated(topic)
+                .map(row -> new GroupRewind(context, topic, new OffsetTargets(starts, ends, row.offsets(), Map.of(), false)).run(statuses))
+                .orElse(completedFuture(null));
     }
 
     /**
@@ -92,7 +102,7 @@ record StoppedTopic(UndoContext context, LocalTopic topic) {
                                                 plan().mirroredEnds().get(partition))))
                                 .toList());
                     }
-                    return context.place(topic, source, false)
+                    return context.place(context.mirror().copyOf(topic), source, false)
                             .thenCompose(placement -> context.flow()
                                     .each(
                                             partitions,
@@ -108,7 +118,29 @@ record StoppedTopic(UndoContext context, LocalTopic topic) {
                                                     onAppended)));
                 })
                 .thenCompose(ranges ->
-                        store(plan -> plan.with(new SavedTarget(source.topic().id(), ranges, !plan.hasPoint()))));
+                        store(plan -> plan.with(new SavedTarget(source.topic().id(), ranges, !plan.hasPoint()))))
+                .thenCompose(stored -> endDisplaced(source));
+    }
+
+    /** The source may have deleted records before they were appended, so it is read again. */
+    private CompletableFuture<Void> endDisplaced(UndoTarget.State appended) {
+        List<Displaced> ranges = context.predecessors().reinstated(topic).stream()
+                .flatMap(row -> row.displaced().stream())
+                .filter(each -> !plan().hasPoint()
+                        && each.sourceTopicId().equals(appended.topic().id())
+                        && each.range().toOffset() <= appended.logs().get(each.partition()).endOffset())
+                .toList();
+        return ranges.isEmpty()
+                ? completedFuture(null)
+                : context.retry(() -> context.target().read(context.mirror().copyOf(topic))
+                        .thenCompose(now -> context.flow().each(
+                                ranges.stream()
+                                        .filter(each -> each.sourceTopicId().equals(now.topic().id())
+                                                && each.range().fromOffset() >= now.logs().get(each.partition()).startOffset())
+                                        .toList(),
+                                UndoContext.TOPICS_AT_ONCE,
+                                each -> context.mirror().saved().endIfWhole(each.range())))
+                        .thenAccept(ended -> {}));
     }
 
     private CompletableFuture<SavedTarget.Range> append(

@@ -1,5 +1,8 @@
 package io.kagami.mirror.undo.coordinator;
 
+import java.util.function.Predicate;
+import io.kagami.mirror.ports.TopicCopy;
+import io.kagami.mirror.undo.core.Predecessor;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.SourceLoss;
@@ -40,13 +43,16 @@ import java.util.stream.Stream;
  * What the undo of one mirrored topic would do, from one look at both clusters. It changes nothing. Its methods throw a {@link Halt} for what no
  * waiting removes. Used on the mirror's loop only.
  *
+  * @param earlier present if the copy is a predecessor, whose records are all in kept ranges
+ * @param statuses none for a predecessor
  * @param deletions the topic's unacknowledged ones
  * @param past empty unless the topic returns to a point
  * @param named false if only a pattern has selected the topic, which shows no doubt about its ordinary purges
  */
 record TopicReview(
         UndoContext context,
-        LocalTopic topic,
+TopicCopy copy,
+Optional<Predecessor> earlier,
         UndoTarget.State source,
         List<PartitionStatus> statuses,
         List<LedgerEntry> deletions,
@@ -61,18 +67,36 @@ record TopicReview(
     }
 
     private DestinationConfigs configs() {
-        return mirror().destinationConfigs(mirror().cluster().configs().overrides(topic.name()));
+        return mirror().destinationConfigs(copy.overrides());
+    }
+
+    LocalTopic topic() {
+        return copy.topic();
+    }
+
+    /** Whether the topic has never had a record. */
+    boolean isEmpty() {
+        return ends().stream().allMatch(offset -> offset == 0);
+    }
+
+    private List<Long> starts() {
+        return earlier.map(Predecessor::endOffsets).orElseGet(() -> startsOf(statuses));
+    }
+
+    static List<Long> startsOf(List<PartitionStatus> statuses) {
+        return statuses.stream().map(status -> status.log().orElseThrow().startOffset()).toList();
     }
 
     /** @param all deletions of any topics */
     TopicReview with(List<LedgerEntry> all) {
         return new TopicReview(
                 context,
-                topic,
-                source,
+copy,
+earlier,
+source,
                 statuses,
                 all.stream()
-                        .filter(entry -> entry.topicId().equals(topic.topicId()))
+                        .filter(entry -> entry.topicId().equals(topic().topicId()))
                         .toList(),
                 past,
                 named);
@@ -83,14 +107,14 @@ record TopicReview(
     }
 
     private boolean isMirroredTopic() {
-        return source.topic().exists() && source.topic().id().equals(topic.sourceTopicId());
+return earlier.isEmpty() && source.topic().exists() && source.topic().id().equals(topic().sourceTopicId());
     }
 
     /** The partitions that both clusters have. */
     private IntStream shared() {
         return IntStream.range(
                 0,
-                isMirroredTopic() ? Math.min(topic.partitions(), source.logs().size()) : 0);
+                isMirroredTopic() ? Math.min(topic().partitions(), source.logs().size()) : 0);
     }
 
     Optional<Mistake> mistake() {
@@ -121,26 +145,35 @@ record TopicReview(
      * no group has missed any, they return only if nothing else explains the undo.
      */
     private Map<Integer, Prefix> prefixes() {
+        List<Long> starts = starts();
+        List<MirrorPartition> ids = mirror().partitionsOf(topic());
+        boolean wanted = (named && isMirroredTopic() && !hasHeldConfig())
+                || ids.stream().anyMatch(id -> purged(id).anyMatch(piece -> piece.unread() && piece.file().startOffset() < starts.get(id.partition())));
         Map<Integer, Prefix> prefixes = new TreeMap<>();
-        boolean wanted = named && isMirroredTopic() && !hasHeldConfig();
-        for (PartitionStatus status : statuses) {
-            int partition = status.id().partition();
-            List<Piece> pieces = purged(status.id());
-            wanted |= pieces.stream().anyMatch(Piece::unread);
-            Prefix.of(pieces, log(partition).startOffset()).ifPresent(prefix -> prefixes.put(partition, prefix));
+        for (MirrorPartition id : ids) {
+            long start = starts.get(id.partition());
+            List<Piece> pieces = Stream.concat(ranges(id, Cause.RECREATED::equals), wanted ? purged(id) : Stream.empty())
+                    .filter(piece -> piece.file().startOffset() < start)
+                    .toList();
+            Prefix.of(pieces, start)
+                    .or(() -> Optional.of(new Prefix(List.of(), start)).filter(empty -> earlier.isPresent() && start > 0))
+                    .ifPresent(prefix -> prefixes.put(id.partition(), prefix));
         }
-        return wanted ? prefixes : Map.of();
+        return prefixes;
     }
 
-    /** A file counts until it has been imported. */
-    private List<Piece> purged(MirrorPartition id) {
-        Stream<Piece> ranges = mirror().saved().keptOf(id).stream()
-                .filter(range -> range.cause().isPurge())
+    private Stream<Piece> ranges(MirrorPartition id, Predicate<Cause> causes) {
+        return mirror().saved().keptOf(id).stream()
+                .filter(range -> causes.test(range.cause()))
                 .map(range -> new Piece(
                         new SavedFile(Salvaged.ALL_REPLICAS, range.id().toString(), range.fromOffset()),
                         range.toOffset(),
                         range.cause() == Cause.UNREAD_DELETED));
-        Stream<Piece> files = deletions.stream()
+    }
+
+    /** A file counts until it has been imported. */
+    private Stream<Piece> purged(MirrorPartition id) {
+Stream<Piece> files = deletions.stream()
                 .filter(entry -> entry.partition() == id.partition()
                         && entry.salvaged() != null
                         && entry.salvaged().keptId().isEmpty())
@@ -149,24 +182,21 @@ record TopicReview(
                                 entry.salvaged().broker(), entry.salvaged().path(), entry.firstOffset()),
                         entry.lastOffset() + 1,
                         true));
-        return Stream.concat(ranges, files)
-                .filter(piece ->
-                        piece.file().startOffset() < log(id.partition()).startOffset())
-                .toList();
-    }
+        return Stream.concat(ranges(id, Cause::isPurge), files);
+}
 
-    UndoPlan plan(long toTimeMs) {
+UndoPlan plan(long toTimeMs) {
         Map<Integer, LogRewrite> rewrites = new TreeMap<>();
         Map<Integer, Prefix> prefixes = prefixes();
-        for (int partition = 0; partition < topic.partitions(); partition++) {
+        for (int partition = 0; partition < topic().partitions(); partition++) {
             int number = partition;
-            past.map(state -> LogRewrite.of(state.rewind(topic.name(), number)))
+            past.map(state -> LogRewrite.of(state.rewind(topic().name(), number)))
                     .or(() -> Optional.ofNullable(prefixes.get(number)).map(LogRewrite::of))
                     .ifPresent(rewrite -> rewrites.put(number, rewrite));
         }
         return new UndoPlan(
-                topic.topicId(),
-                topic.desiredIndex(),
+                topic().topicId(),
+                topic().desiredIndex(),
                 past.map(state -> state.point().key()).orElse(""),
                 toTimeMs,
                 past.filter(PastState::transactional).isPresent(),
@@ -177,9 +207,9 @@ record TopicReview(
     }
 
     private List<Long> ends() {
-        return statuses.stream()
-                .map(status -> status.log().orElseThrow().endOffset())
-                .toList();
+        return earlier.map(Predecessor::endOffsets).orElseGet(() -> statuses.stream()
+.map(status -> status.log().orElseThrow().endOffset())
+.toList());
     }
 
     /** Throws if the undo would lose records, or cannot work. */
@@ -199,12 +229,12 @@ record TopicReview(
             throw new Halt(StatusCode.UNDO_IMPOSSIBLE.of(
                     "the source has older records that the mirror's start position has left out, and would lose them"));
         }
-        if (past.isPresent() && past.get().partitions(topic.name()) > topic.partitions()) {
+        if (past.isPresent() && past.get().partitions(topic().name()) > topic().partitions()) {
             throw new Halt(StatusCode.UNDO_IMPOSSIBLE.of("it had more partitions at that time"));
         }
         if (past.isPresent()
                 && !isMirroredTopic()
-                && source.logs().stream().skip(topic.partitions()).anyMatch(log -> log.endOffset() > 0)) {
+                && source.logs().stream().skip(topic().partitions()).anyMatch(log -> log.endOffset() > 0)) {
             throw new Halt(
                     StatusCode.UNDO_IMPOSSIBLE.of(
                             "the source's new topic has records in further partitions; undo the recreation without --to first"));
@@ -213,12 +243,17 @@ record TopicReview(
 
     /** Why the topic cannot be stopped yet. */
     Optional<String> obstacle() {
-        Optional<String> refilling = StopRules.forceReason(topic, statuses, mirror()::handedOverOffset)
+        if (earlier.isPresent()) {
+            return mirror().cluster().topic(topic().name())
+                    .filter(context.replacements()::isCopyingBack)
+                    .map(later -> "the records of its last undo or handover are still being mirrored back");
+        }
+        Optional<String> refilling = StopRules.forceReason(topic(), statuses, mirror()::handedOverOffset)
                 .filter(cause -> statuses.stream().noneMatch(TopicReview::isKept) && !restoresHandover())
                 .map(Notice::cause);
         if (refilling.isPresent() || !isMirroredTopic()) {
             return refilling;
-        } else if (source.logs().size() > topic.partitions()) {
+        } else if (source.logs().size() > topic().partitions()) {
             return Optional.of("the source has partitions that are not mirrored yet");
         }
         return shared().filter(partition -> !isKept(statuses.get(partition))
@@ -262,22 +297,22 @@ record TopicReview(
     }
 
     OffsetTargets offsetTargets(UndoPlan plan) {
-        return offsetTargets(topic.name(), plan, statuses, ends(), deletions, past);
+        return offsetTargets(topic().name(), plan, starts(), ends(), deletions, past);
     }
 
     /** @param ends of the mirrored records */
     static OffsetTargets offsetTargets(
             String topic,
             UndoPlan plan,
-            List<PartitionStatus> statuses,
+List<Long> logStarts,
             List<Long> ends,
             List<LedgerEntry> deletions,
             Optional<PastState> past) {
         List<Long> starts = new ArrayList<>();
         List<Long> lasts = new ArrayList<>();
-        for (int partition = 0; partition < statuses.size(); partition++) {
-            LogRewrite rewrite = plan.rewrites().getOrDefault(partition, LogRewrite.ROLLBACK);
-            long start = statuses.get(partition).log().orElseThrow().startOffset();
+        for (int partition = 0; partition < logStarts.size(); partition++) {
+LogRewrite rewrite = plan.rewrites().getOrDefault(partition, LogRewrite.ROLLBACK);
+            long start = logStarts.get(partition);
             starts.add(
                     rewrite.rewind() != null
                             ? rewrite.rewind().startOffset()
@@ -294,7 +329,7 @@ record TopicReview(
         return IntStream.range(0, source.logs().size())
                 .mapToLong(partition -> {
                     TargetLog log = source.logs().get(partition);
-                    boolean mirrored = isMirroredTopic() && partition < topic.partitions();
+                    boolean mirrored = isMirroredTopic() && partition < topic().partitions();
                     return mirrored && !isKept(statuses.get(partition))
                             ? 0
                             : Math.max(

@@ -1,5 +1,11 @@
 package io.kagami.mirror.undo.coordinator;
 
+import java.util.stream.Stream;
+import java.util.TreeSet;
+import java.util.TreeMap;
+import java.util.LinkedHashMap;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.ports.TopicCopy;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.failover.tail.TailAppender;
@@ -42,7 +48,9 @@ record UndoContext(
         TailAppender appender,
         StoredRows<UndoPlan> plans,
         StoredUnits units,
-        Function<OperationRequest, CompletionStage<MirrorOperation>> submit) {
+Predecessors predecessors,
+TopicReplacements replacements,
+Function<OperationRequest, CompletionStage<MirrorOperation>> submit) {
     /** How long a step is repeated. It covers an election on either cluster. */
     private static final long RETRY_MS = 20_000;
 
@@ -51,7 +59,7 @@ record UndoContext(
     /** For an undo that has these credentials of its own, or none. */
     UndoContext with(Map<String, String> credentials) {
         return new UndoContext(
-                mirror, source, leaders, syncs, pushes, target.with(credentials), appender, plans, units, submit);
+                mirror, source, leaders, syncs, pushes, target.with(credentials), appender, plans, units, predecessors, replacements, submit);
     }
 
     Flow flow() {
@@ -64,6 +72,28 @@ record UndoContext(
 
     LocalCluster.LocalTopic topic(String name) {
         return mirror.cluster().topic(name).orElseThrow(() -> new Halt(StatusCode.SUPERSEDED.of()));
+    }
+
+    TopicCopy copy(String name) {
+        return mirror.copyOf(topic(name));
+    }
+
+    /** By topic name. It includes those of the topics' predecessors. */
+    CompletableFuture<Map<String, Set<Long>>> transactionalProducers(List<String> names) {
+        Map<MirrorPartition, String> logs = new LinkedHashMap<>();
+        for (String name : names) {
+            Stream.concat(
+                            mirror.cluster().topic(name).map(mirror::copyOf).stream(),
+                            predecessors.replaced(name).stream().map(predecessors::copyOf))
+                    .flatMap(copy -> new TreeMap<>(copy.logs()).values().stream())
+                    .forEach(log -> logs.put(log, name));
+        }
+        return retry(() -> leaders.transactionalProducersIn(List.copyOf(logs.keySet()))).thenApply(byLog -> {
+            Map<String, Set<Long>> byName = new TreeMap<>();
+            logs.forEach((log, name) -> byName.computeIfAbsent(name, any -> new TreeSet<>())
+                    .addAll(byLog.getOrDefault(log.topic(), Set.of())));
+            return byName;
+        });
     }
 
     /** Fails unless every leader has reported its log. */
@@ -100,9 +130,8 @@ record UndoContext(
     }
 
     /** Where the keys of the source's topic go, if it was recreated. Fails with a {@link Halt} if one has no place. */
-    CompletableFuture<KeyPlacement> place(LocalCluster.LocalTopic topic, UndoTarget.State source, boolean dryRun) {
-        return appender.place(
-                topic,
+    CompletableFuture<KeyPlacement> place(TopicCopy copy, UndoTarget.State source, boolean dryRun) {
+return appender.place(copy,
                 source.topic().id(),
                 source.logs().stream()
                         .map(log -> new SavedTarget.Range(

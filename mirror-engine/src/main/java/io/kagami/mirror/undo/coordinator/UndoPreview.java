@@ -69,9 +69,11 @@ record UndoPreview(UndoContext context, TopicReview review, UndoPlan plan) {
                                                 count)
                                         .with("cause", review.mistake().orElse(Mistake.DELETE_RECORDS))))
                 .thenAccept(notices::add)
-                .thenCompose(counted -> new GroupRewind(context, topic(), review.offsetTargets(plan)).preview())
+                .thenCompose(counted -> review.earlier()
+   .map(row -> completedFuture(review.offsetTargets(plan).rewound(row.offsets())))
+   .orElseGet(() -> new GroupRewind(context, topic(), review.offsetTargets(plan)).preview()))
                 .thenAccept(groups -> notices.addAll(TopicResults.naming(StatusCode.UNDO_REWINDS, groups)))
-                .thenCompose(named -> context.target().groups(topic()))
+                .thenCompose(named -> context.target().groups(review.copy()))
                 .thenApply(groups -> {
                     // A full screen omits the last notices.
                     notices.add(StatusCode.UNDO_APPLICATIONS
@@ -107,16 +109,20 @@ record UndoPreview(UndoContext context, TopicReview review, UndoPlan plan) {
                 .isPresent()) {
             notices.add(StatusCode.UNDO_WITHOUT_CUT.of());
         }
-        Map<String, String> configs = new TreeMap<>(context.target().changes(topic(), source));
+        Map<String, String> configs = new TreeMap<>(context.target().changes(review.copy(), source));
         review.past().ifPresent(past -> configs.putAll(past.configChanges(topic().name())));
         if (!configs.isEmpty()) {
             notices.add(StatusCode.UNDO_CONFIGS.of(TargetConfigs.describe(configs)));
         }
-        if (context.target().keepsHistory(topic(), source)) {
+        if (context.target().keepsHistory(review.copy(), source)) {
             notices.add(StatusCode.UNDO_KEEPS_HISTORY.of());
         }
         if (review.mistake().filter(Mistake::replacesTopic).isPresent()) {
-            notices.add(context.target().creation(topic(), source));
+            notices.add(context.target().creation(review.copy(), source));
+        }
+        if (review.past().isEmpty()
+                && context.predecessors().replaced(topic().name()).stream().anyMatch(row -> !row.topicId().equals(topic().topicId()))) {
+            notices.add(StatusCode.UNDO_LEAVES_EARLIER.of());
         }
         return notices;
     }
@@ -137,7 +143,7 @@ record UndoPreview(UndoContext context, TopicReview review, UndoPlan plan) {
 
     /** @param present that of the logs before they are rewritten, which moves their starts */
     private long leading(PushCost present) {
-        return context.target().keepsHistory(topic(), review.source())
+        return context.target().keepsHistory(review.copy(), review.source())
                 ? present.leading()
                 : review.offsetTargets(plan).startOffsets().stream()
                         .mapToLong(Long::longValue)
@@ -146,7 +152,7 @@ record UndoPreview(UndoContext context, TopicReview review, UndoPlan plan) {
 
     /** The cost has not seen the gaps between its samples, or those that a rewrite brings back. */
     private boolean mayFill(PushCost present) {
-        boolean unread = present.bytes() > WHOLLY_READ_BYTES || !plan.rewrites().isEmpty();
+        boolean unread = present.bytes() > WHOLLY_READ_BYTES || plan.hasPoint() || plan.files().size() > (review.earlier().isEmpty() ? 0 : review.copy().logs().size());
         return present.fillers() > 0 || (unread && context.mirror().compacted(topic().name()));
     }
 
@@ -164,8 +170,11 @@ record UndoPreview(UndoContext context, TopicReview review, UndoPlan plan) {
 
     /** Counts the records below an offset of each partition, and those that the configs remove. */
     private CompletableFuture<RemovalCount> below(IntToLongFunction offsets, Map<String, String> configs) {
+        if (review.earlier().isPresent()) {
+            return completedFuture(RemovalCount.NONE);
+        }
         Map<MirrorPartition, Long> starts = new LinkedHashMap<>();
-        context.mirror().partitionsOf(topic()).forEach(id -> starts.put(id, offsets.applyAsLong(id.partition())));
+context.mirror().partitionsOf(topic()).forEach(id -> starts.put(id, offsets.applyAsLong(id.partition())));
         return context.leaders().countRemovals(starts, configs);
     }
 
@@ -176,7 +185,7 @@ record UndoPreview(UndoContext context, TopicReview review, UndoPlan plan) {
                 .mapToLong(partition -> Math.max(0, plan.mirroredEnds().get(partition) - ends.applyAsLong(partition)))
                 .sum();
         return below(partition -> plan.mirroredEnds().get(partition), KEEP_ALL)
-                .thenCompose(all -> !all.exact()
+                .thenCompose(all -> !all.exact() || review.earlier().isPresent()
                         ? completedFuture(new RemovalCount(offsets, false))
                         : below(ends, KEEP_ALL)
                                 .thenApply(earlier -> new RemovalCount(
@@ -190,8 +199,7 @@ record UndoPreview(UndoContext context, TopicReview review, UndoPlan plan) {
                 !replaced && source.configs().isCompacted() && review.mistake().equals(Optional.of(Mistake.CONFIG));
         Map<String, String> configs = new TreeMap<>(KEEP_ALL);
         configs.put("cleanup.policy", compacted ? "compact" : "delete");
-        List<Prefix> prefixes =
-                plan.rewrites().values().stream().map(LogRewrite::prefix).toList();
+        List<MirrorPartition> prefixed = context.mirror().partitionsOf(topic()).stream().filter(id -> plan.rewrites().containsKey(id.partition())).toList();
         // Whether the source's cleaner has run is not known.
         return below(
                         partition -> replaced || partition >= source.logs().size()
@@ -200,9 +208,9 @@ record UndoPreview(UndoContext context, TopicReview review, UndoPlan plan) {
                         configs)
                 .thenApply(held -> new RemovalCount(
                         held.records(),
-                        held.exact() && !compacted && !context.target().keepsHistory(topic(), source)))
+                        held.exact() && !compacted && !context.target().keepsHistory(review.copy(), source)))
                 .thenCombine(
-                        context.flow().each(prefixes, 1, prefix -> inFiles(prefix, FILE_BYTES_MAX / prefixes.size())),
+                        context.flow().each(prefixed, 1, id -> inFiles(id, FILE_BYTES_MAX / prefixed.size())),
                         (held, saved) -> saved.stream().reduce(held, RemovalCount::plus))
                 .thenApply(count -> replaced ? count.plus(notMirroredBack()) : count);
     }
@@ -218,14 +226,25 @@ record UndoPreview(UndoContext context, TopicReview review, UndoPlan plan) {
                 .reduce(RemovalCount.NONE, RemovalCount::plus);
     }
 
-    private CompletableFuture<RemovalCount> inFiles(Prefix prefix, long bytesMax) {
+    private CompletableFuture<RemovalCount> inFiles(MirrorPartition id, long bytesMax) {
+Prefix prefix = plan.rewrites().get(id.partition()).prefix();
         List<LogRewrite.SavedFile> files = prefix.files();
         return context.flow()
                 .each(
                         IntStream.range(0, files.size()).boxed().toList(),
                         1,
-                        index -> inFile(files.get(index), prefix.endOf(index), bytesMax / files.size()))
+                        index -> counted(id, files.get(index), prefix.endOf(index))
+     .map(count -> inFile(files.get(index), prefix.endOf(index), 1).thenApply(readable -> count))
+     .orElseGet(() -> inFile(files.get(index), prefix.endOf(index), bytesMax / files.size())))
                 .thenApply(counts -> counts.stream().reduce(RemovalCount.NONE, RemovalCount::plus));
+    }
+
+    /** Empty unless a range returns whole, and has its count. */
+    private Optional<RemovalCount> counted(MirrorPartition id, LogRewrite.SavedFile file, long endOffset) {
+        return context.mirror().saved().keptOf(id).stream()
+                .filter(range -> range.id().toString().equals(file.path()) && range.toOffset() <= endOffset && range.isCounted())
+                .map(range -> new RemovalCount(range.records(), true))
+                .findAny();
     }
 
     /** It reads at least the first batches. The headers do not show whether a transaction was aborted. */

@@ -1,5 +1,11 @@
 package io.kagami.mirror.undo.coordinator;
 
+import org.apache.kafka.common.Uuid;
+import java.util.stream.Stream;
+import java.util.HashMap;
+import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.mirror.ports.TopicCopy;
+import io.kagami.mirror.undo.core.Predecessor;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -45,6 +51,9 @@ final class UndoReview {
 
     private final Map<String, Notice> refusals = new TreeMap<>();
 
+    /** By topic, the ID of the predecessor that returns in its place. Later looks keep to this choice. */
+    private final Map<String, Uuid> chosen = new HashMap<>();
+
     UndoReview(UndoContext context, OperationRequest request) {
         this.context = context;
         this.mirror = context.mirror();
@@ -66,12 +75,44 @@ final class UndoReview {
         return findPast(mirrored)
                 .thenCompose(found -> refuseReversals(mirrored))
                 .thenCompose(checked -> settled(mirrored))
+.thenCompose(reviews -> {
+    reviews.forEach(this::choose);
+    return chosen.isEmpty() ? completedFuture(reviews) : settled(reviews.stream().map(review -> review.topic().name()).toList());
+})
                 .thenCompose(reviews -> context.flow()
                         .each(
                                 reviews,
                                 UndoContext.TOPICS_AT_ONCE,
                                 review -> guard(review.topic().name(), () -> admit(review))))
                 .thenAccept(all -> {});
+    }
+
+    /** An undo reverses the latest mistake, so a predecessor returns only if its successor has lost nothing. */
+    private void choose(TopicReview review) {
+        if (review.earlier().isEmpty() && (past != null || review.mistake().isEmpty() || review.isEmpty())) {
+            candidate(review.topic().name())
+                    .filter(row -> !row.sourceTopicId().equals(review.source().topic().id()))
+                    .ifPresent(row -> chosen.put(row.name(), row.topicId()));
+        }
+    }
+
+    private Optional<Predecessor> candidate(String name) {
+        return context.predecessors().replaced(name).stream()
+                .filter(row -> past == null || past.topicId(name).equals(row.topicId()))
+                .findFirst();
+    }
+
+    private Optional<Predecessor> earlier(String name) {
+        if (!chosen.containsKey(name) && mirror.cluster().topic(name).isEmpty()) {
+            chosen.put(name, candidate(name).orElseThrow(() -> new Halt(StatusCode.UNDO_NO_COPY.of())).topicId());
+        }
+        return Optional.ofNullable(chosen.get(name))
+                .map(id -> context.predecessors().get(id).orElseThrow(() -> new Halt(StatusCode.SUPERSEDED.of())));
+    }
+
+    /** What the undo returns under this name. */
+    TopicCopy copyOf(String name) {
+        return earlier(name).map(context.predecessors()::copyOf).orElseGet(() -> context.copy(name));
     }
 
     private void refuse(String name, Notice cause) {
@@ -82,8 +123,8 @@ final class UndoReview {
     }
 
     private Optional<Notice> refusal(String name) {
-        LocalTopic topic = mirror.cluster()
-                .topic(name)
+        LocalTopic topic = mirror.cluster().topic(name)
+                .or(() -> context.predecessors().replaced(name).stream().findFirst().map(row -> context.predecessors().copyOf(row).topic()))
                 .filter(found -> mirror.name().equals(found.mirror()))
                 .orElse(null);
         if (topic == null) {
@@ -117,10 +158,10 @@ final class UndoReview {
                 .filter(topic -> topic.role().isMirrored())
                 .map(LocalTopic::name)
                 .toList();
-        return context.retry(() -> context.leaders().transactionalProducers(names))
+        return context.transactionalProducers(names)
                 .thenCompose(own -> own.values().stream().allMatch(Set::isEmpty)
                         ? completedFuture(own)
-                        : context.retry(() -> context.leaders().transactionalProducers(all)))
+                        : context.transactionalProducers(Stream.concat(all.stream(), names.stream()).distinct().toList()))
                 .thenCompose(producers -> Stages.accept(
                         context.flow().on(mirror.points().find(mirror.name(), names, request.toTimeMs())),
                         point -> {
@@ -194,24 +235,28 @@ final class UndoReview {
                 .each(
                         names,
                         UndoContext.TOPICS_AT_ONCE,
-                        name -> guard(name, () -> {
-                            LocalTopic topic = context.topic(name);
-                            refusal(name).ifPresent(cause -> {
-                                throw new Halt(cause);
-                            });
-                            return context.target()
-                                    .read(topic)
-                                    .thenCompose(source -> context.statuses(topic)
-                                            .thenApply(statuses -> new TopicReview(
-                                                    context,
-                                                    topic,
-                                                    source,
-                                                    statuses,
-                                                    List.of(),
-                                                    Optional.ofNullable(past),
-                                                    !request.unnamedTopics().contains(name))));
-                        }))
-                .thenApply(found -> found.stream().flatMap(Optional::stream).toList());
+                        name -> guard(name, () -> context.replacements().settled(name).thenCompose(free -> look(name))))
+.thenApply(found -> found.stream().flatMap(Optional::stream).toList());
+    }
+
+    private CompletableFuture<TopicReview> look(String name) {
+        refusal(name).ifPresent(cause -> {
+            throw new Halt(cause);
+        });
+        Optional<LocalTopic> local = mirror.cluster().topic(name);
+        return local.map(context::statuses).orElse(completedFuture(List.of())).thenCompose(statuses -> {
+            // An earlier attempt has ended before its stop.
+            local.flatMap(context.predecessors()::reinstated)
+                    .filter(row -> statuses.stream().allMatch(status -> status.log().orElseThrow().endOffset() == 0))
+                    .ifPresent(row -> chosen.put(name, row.topicId()));
+            Optional<Predecessor> earlier = earlier(name);
+            TopicCopy copy = copyOf(name);
+            return context.target().read(copy).thenCompose(source -> (earlier.isPresent()
+                            ? completedFuture(List.<PartitionStatus>of())
+                            : context.statuses(copy.topic()))
+                    .thenApply(logs -> new TopicReview(
+                            context, copy, earlier, source, logs, List.of(), Optional.ofNullable(past), !request.unnamedTopics().contains(name))));
+        });
     }
 
     private CompletableFuture<Void> admit(TopicReview review) {
@@ -220,7 +265,7 @@ final class UndoReview {
         }
         review.requirePossible();
         return context.target()
-                .check(review.topic(), review.source(), has(Permit.ACCEPT_MARKERS))
+                .check(review.copy(), review.source(), has(Permit.ACCEPT_MARKERS))
                 .thenCompose(cost -> {
                     if (past == null && review.mistake().isEmpty() && !review.lacksRetained(cost.leading())) {
                         throw new Halt(StatusCode.UNDO_NOTHING.of());
@@ -236,7 +281,7 @@ final class UndoReview {
 
     /** Fails with a {@link Halt} if the undo would append a key that has no place. A return to a point appends nothing. */
     CompletableFuture<?> requirePlaces(TopicReview review) {
-        return past == null ? context.place(review.topic(), review.source(), true) : completedFuture(null);
+        return past == null ? context.place(review.copy(), review.source(), true) : completedFuture(null);
     }
 
     /** Kafka neither shows a consumer without a group, nor can it hide the empty records from one. So only the operator can rule it out. */

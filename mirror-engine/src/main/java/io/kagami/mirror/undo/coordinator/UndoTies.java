@@ -19,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
  * Divides the topics of an undo into those that can finish by themselves. Topics stay together if a transactional producer writes to both, or if a
  * group reads both: once restarted, its members would block the other topic. Used on the mirror's loop only.
  */
-record UndoTies(UndoContext context, OperationRequest request) {
+record UndoTies(UndoContext context, OperationRequest request, UndoReview review) {
     /** Each unit runs operations of its own, of which a mirror can have only so many. */
     private static final int UNITS_MAX = 64;
 
@@ -58,14 +58,14 @@ record UndoTies(UndoContext context, OperationRequest request) {
     private CompletableFuture<List<List<String>>> read(Map<String, Set<Object>> ties) {
         List<String> mirrored =
                 ties.keySet().stream().filter(name -> !context.isUnderWay(name)).toList();
-        return context.retry(() -> context.leaders().transactionalProducers(mirrored))
+        return context.transactionalProducers(mirrored)
                 .thenAccept(producers -> producers.forEach(
                         (name, ids) -> ids.forEach(id -> ties.get(name).add(new Producer(id)))))
                 .thenCompose(added -> context.flow()
                         .each(
                                 ties.keySet(),
                                 UndoContext.TOPICS_AT_ONCE,
-                                name -> context.retry(() -> context.target().groups(context.topic(name)))
+                                name -> context.retry(() -> context.target().groups(review.copyOf(name)))
                                         .thenAccept(groups -> groups.keySet()
                                                 .forEach(id -> ties.get(name).add(new Group(id))))))
                 .thenApply(added -> divide(ties));

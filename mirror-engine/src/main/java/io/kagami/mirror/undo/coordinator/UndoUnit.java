@@ -1,5 +1,6 @@
 package io.kagami.mirror.undo.coordinator;
 
+import io.kagami.mirror.undo.core.Predecessor;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -93,7 +94,8 @@ final class UndoUnit {
                 .thenCompose(reviews -> context.flow()
                         .each(reviews, UndoContext.TOPICS_AT_ONCE, review::requirePlaces)
                         .thenApply(placed -> reviews))
-                .thenCompose(this::stop)
+                .thenCompose(this::reinstate)
+.thenCompose(this::stop)
                 .thenCompose(recorded -> progress.await(
                         true,
                         () -> context.leaders()
@@ -103,6 +105,19 @@ final class UndoUnit {
                                         : Optional.of(StopRules.waitingFor(statuses.all())
                                                 .map(UndoProgress::detailOf)
                                                 .orElse("the partitions are being released")))));
+    }
+
+    /** It comes last before the stop, because the later topic has no standby from then on. */
+    private CompletableFuture<List<TopicReview>> reinstate(List<TopicReview> reviews) {
+        List<Predecessor> rows = reviews.stream().flatMap(each -> each.earlier().stream()).toList();
+        if (rows.isEmpty()) {
+            return completedFuture(reviews);
+        }
+        progress.begin(Step.STOP);
+        return context.flow()
+                .each(rows, UndoContext.TOPICS_AT_ONCE, context.replacements()::reinstate)
+                .thenCompose(reinstated -> review.settled(reviews.stream().map(each -> each.topic().name()).toList()))
+                .thenApply(this::requirePossible);
     }
 
     private List<TopicReview> requirePossible(List<TopicReview> reviews) {
@@ -127,7 +142,7 @@ final class UndoUnit {
                         reviews,
                         UndoContext.TOPICS_AT_ONCE,
                         each -> applications
-                                .users(each.topic(), each.source())
+                                .users(each.copy(), each.source())
                                 .thenApply(users -> users.or(() -> each.obstacle()
                                         .map(reason -> each.topic().name() + ": " + reason))))
                 .thenApply(UndoUnit::joined);
@@ -246,11 +261,12 @@ final class UndoUnit {
     /** The source is as it was, so mirroring can continue. */
     private CompletableFuture<?> giveUp() {
 
-        return progress.run(
-                        Kind.RESTORE,
-                        Stream.concat(in(Stage.ABANDONED).stream(), in(Stage.PLANNED).stream())
-                                .toList())
-                .thenAccept(results -> {
+        Map<Boolean, List<String>> reinstated = Stream.concat(in(Stage.ABANDONED).stream(), in(Stage.PLANNED).stream())
+                .collect(Collectors.partitioningBy(name -> context.predecessors().reinstated(context.topic(name)).isPresent()));
+        return context.flow()
+                .each(reinstated.get(true), 1, name -> context.replacements().withdraw(context.topic(name)))
+                .thenCompose(withdrawn -> progress.run(Kind.RESTORE, reinstated.get(false)))
+.thenAccept(results -> {
                     requireSuccess(results);
                     throw new Halt(StatusCode.UNDO_GIVEN_UP.of());
                 });
@@ -354,10 +370,10 @@ final class UndoUnit {
                                                 .toList(),
                                         UndoContext.TOPICS_AT_ONCE,
                                         name -> context.retry(
-                                                        () -> context.target().read(context.topic(name)))
+                                                        () -> context.target().read(context.copy(name)))
                                                 .thenCompose(source -> {
                                                     sources.put(name, source);
-                                                    return applications.users(context.topic(name), source);
+                                                    return applications.users(context.copy(name), source);
                                                 }))
                                 .thenApply(UndoUnit::joined))
                 .thenCompose(quiet -> context.flow()

@@ -89,7 +89,9 @@ public final class Undos {
             Syncs syncs,
             Pushes pushes,
             Tails tails,
-            Function<OperationRequest, CompletionStage<MirrorOperation>> submit) {
+Predecessors predecessors,
+TopicReplacements replacements,
+Function<OperationRequest, CompletionStage<MirrorOperation>> submit) {
         this.mirror = mirror;
         this.plans = new StoredRows<>(mirror, Table.UNDOS, UndoRows::bytes, UndoRows::plan);
         UndoTarget target = pushes.forUndos(topic -> plans.load()
@@ -104,6 +106,8 @@ public final class Undos {
                 tails.appender(),
                 plans,
                 new StoredUnits(mirror),
+predecessors,
+replacements,
                 submit);
     }
 
@@ -146,8 +150,9 @@ public final class Undos {
 
     private CompletableFuture<List<TopicResult>> start(Operation operation) {
         UndoRun run = new UndoRun(context.with(operation.request().credentials()), operation, this::onFinished);
+        Runnable release = context.replacements().hold(operation.request().selection().topics());
         if (operation.request().isDryRun()) {
-            return run.run();
+            return run.run().whenComplete((results, failure) -> release.run());
         }
         Running started = new Running(operation.request(), run, new CompletableFuture<>());
         operation.request().selection().topics().forEach(topic -> running.put(topic, started));
@@ -157,6 +162,7 @@ public final class Undos {
         Stages.forward(
                 sweep().thenCompose(swept -> run.run()).thenCompose(results -> {
                     running.values().removeIf(started::equals);
+release.run();
                     return sweep().thenApply(swept -> results);
                 }),
                 started.results());
@@ -215,18 +221,18 @@ public final class Undos {
             if (plan.stage() == Stage.ABANDONED
                     && context.position(name).equals(Optional.of(Position.STOPPED))
                     && restored.add(plan.pin())) {
-                TopicRequest selection = new TopicRequest(List.of(CommandText.onlyMatching(name)), List.of(), Set.of());
-                mirror.whenDone(
-                        context.submit()
-                                .apply(new OperationRequest(
-                                        "undo-restore-" + MirrorOperation.newId(),
-                                        MirrorOperation.Kind.RESTORE,
-                                        selection,
-                                        0)),
-                        submitted -> {},
-                        failure -> restored.remove(plan.pin()));
+                mirror.whenDone(mirrorAgain(context.topic(name)), submitted -> {}, failure -> restored.remove(plan.pin()));
             }
         }
+    }
+
+    private CompletionStage<?> mirrorAgain(LocalCluster.LocalTopic topic) {
+        if (context.predecessors().reinstated(topic).isPresent()) {
+            return context.replacements().withdraw(topic);
+        }
+        TopicRequest selection = new TopicRequest(List.of(CommandText.onlyMatching(topic.name())), List.of(), Set.of());
+        return context.submit()
+                .apply(new OperationRequest("undo-restore-" + MirrorOperation.newId(), MirrorOperation.Kind.RESTORE, selection, 0));
     }
 
     /** Names the topics whose undo needs its command again. */
@@ -299,8 +305,8 @@ public final class Undos {
         sweep = done;
         sweepAgain = false;
         mirror.whenDone(
-                plans.load()
-                        .thenCompose(loaded -> mirror.flow().each(ended(), 1, this::remove))
+                context.predecessors().load().thenCompose(loaded -> plans.load())
+.thenCompose(loaded -> mirror.flow().each(ended(), 1, this::remove))
                         .thenCompose(removed -> context.units()
                                 .removeIf(name -> !running.containsKey(name) && !context.isUnderWay(name))),
                 removed -> {
@@ -326,7 +332,7 @@ public final class Undos {
         Flow flow = mirror.flow();
         attempts.keySet().removeIf(id -> id.topic().equals(name));
         restored.remove(plan.pin());
-        return (undone ? new ReturnedRecords(mirror, name, plan).settle() : completedFuture(null))
+        return (undone ? context.predecessors().remove(plan.topicId()).thenCompose(removed -> new ReturnedRecords(mirror, name, plan).settle()) : completedFuture(null))
                 .thenCompose(
                         removed -> plan.hasPoint() ? flow.on(mirror.points().unpin(plan.pin())) : completedFuture(null))
                 .thenCompose(unpinned -> context.appender().prune())

@@ -22,7 +22,7 @@ public record LogRewrite(Prefix prefix, Rewind rewind) {
     /**
      * Deleted records that return below the log's start.
      *
-     * @param files ascending
+     * @param files ascending; none if the log only continues at that offset
      * @param logStartOffset that of the log when the undo was planned
      */
     public record Prefix(List<SavedFile> files, long logStartOffset) {
@@ -43,7 +43,7 @@ public record LogRewrite(Prefix prefix, Rewind rewind) {
         }
 
         public long startOffset() {
-            return files.get(0).startOffset();
+            return files.isEmpty() ? logStartOffset : files.getFirst().startOffset();
         }
 
         /** Where the next file or the log continues a file. The file also has later markers of its transactions, which those repeat. */

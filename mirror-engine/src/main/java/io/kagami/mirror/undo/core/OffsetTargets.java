@@ -70,6 +70,19 @@ public record OffsetTargets(
         return changes;
     }
 
+    /** Of the groups with these positions, those that would read records again. */
+    public List<String> rewound(Map<String, Map<Integer, GroupPosition>> current) {
+        return current.keySet().stream()
+                .filter(group -> rewinds(current.get(group), changes(group, current.get(group))))
+                .sorted()
+                .toList();
+    }
+
+    private static boolean rewinds(Map<Integer, GroupPosition> current, Map<Integer, GroupPosition> changes) {
+        return current.entrySet().stream()
+                .anyMatch(now -> changes.getOrDefault(now.getKey(), now.getValue()).offset() < now.getValue().offset());
+    }
+
     /** Null if the group has no offset, and gets none. */
     private GroupPosition target(String group, int partition, GroupPosition now) {
         GroupPosition before = past.getOrDefault(group, Map.of()).get(partition);

@@ -1,0 +1,368 @@
+package io.kagami.sim.undo;
+
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.MetadataRequestData;
+import static io.kagami.sim.mirror.Operator.ok;
+import static io.kagami.sim.undo.UndoWorld.GROUP;
+import static io.kagami.sim.undo.UndoWorld.PARTITIONS;
+import static io.kagami.sim.undo.UndoWorld.SYNCS_MS;
+import static io.kagami.sim.undo.UndoWorld.TOPIC;
+import static io.kagami.sim.undo.UndoWorld.refusal;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+
+import io.kagami.broker.BrokerAccess;
+import io.kagami.mirror.core.Permit;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.status.KeptItem;
+import io.kagami.protocol.status.KeptItem.Cause;
+import io.kagami.protocol.status.StatusCode;
+import io.kagami.sim.undo.UndoWorld.Snapshot;
+import io.kagami.sim.world.Node;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The source's new topic is mirrored at once, and the old one is kept beside it. */
+class RecreatedTopicTest {
+    private static final Map<String, String> CONFIGS = Map.of("retention.ms", "987654321", "max.message.bytes", "77777");
+
+    private static Snapshot mirrored(UndoWorld world) {
+        world.mirrorTopic(CONFIGS);
+        return world.snapshot();
+    }
+
+    /** Returns the records that partition 0 gets. */
+    private static List<SimpleRecord> recreateOnSource(UndoWorld world, int partitions, int records) {
+        world.deleteOnSource();
+        world.source.create(TOPIC, partitions);
+        world.source.configs.remove(TOPIC);
+        IntStream.range(0, records).forEach(number -> world.log(0).put(world.keyless()));
+        return List.copyOf(world.onSource(0).values());
+    }
+
+    private static void awaitSuccessor(UndoWorld world) {
+        Uuid id = world.source.topics.get(TOPIC).id;
+        world.mirror.await(
+                "the new topic",
+                () -> world.mirror.topic(TOPIC) != null
+                        && world.mirror.topic(TOPIC).sourceTopicId().equals(id)
+                        && world.mirror.log(TOPIC, 0) != null
+                        && world.mirror.log(TOPIC, 0).end() == world.log(0).end);
+    }
+
+    private static List<SimpleRecord> recreate(UndoWorld world, int partitions, int records) {
+        List<SimpleRecord> written = recreateOnSource(world, partitions, records);
+        awaitSuccessor(world);
+        return written;
+    }
+
+    private static long count(Snapshot snapshot) {
+        return snapshot.records().stream().mapToLong(Map::size).sum();
+    }
+
+    private static void assertKept(UndoWorld world, long records) {
+        assertThat(world.mirror.operator.kept(TOPIC).items())
+                .extracting(KeptItem::cause, KeptItem::records, KeptItem::exact, KeptItem::undoable)
+                .containsExactly(tuple(Cause.RECREATED, records, true, true));
+    }
+
+    /** The old records have their offsets, and the later ones follow them in partition 0. */
+    private static void assertReturned(UndoWorld world, Snapshot before, List<SimpleRecord> later) {
+        Snapshot after = world.snapshot();
+        assertThat(after.records()).hasSize(PARTITIONS);
+        NavigableMap<Long, SimpleRecord> first = after.records().getFirst();
+        long last = before.records().getFirst().lastKey();
+        assertThat(first.headMap(last, true)).isEqualTo(before.records().getFirst());
+        assertThat(first.tailMap(last, false).values()).containsExactlyElementsOf(later);
+        assertThat(after.records().getLast()).isEqualTo(before.records().getLast());
+        assertThat(after.offsets()).isEqualTo(before.offsets());
+        assertThat(world.source.configs.get(TOPIC)).containsAllEntriesOf(CONFIGS);
+    }
+
+    private static void assertNothingKept(UndoWorld world) {
+        world.requireStandby();
+        assertThat(world.keptCauses()).isEmpty();
+        assertThat(world.simulated.kept().ranges()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 5})
+    void theNewTopicIsMirroredAndAnUndoReturnsBoth(int partitions) {
+        UndoWorld.simulate(partitions == 1 ? 3 : 1, world -> {
+            Snapshot before = mirrored(world);
+            long beganAtMs = world.mirror.nowMs();
+
+            List<SimpleRecord> later = recreate(world, partitions, 3);
+
+            assertThat(world.mirror.nowMs() - beganAtMs).isLessThan(5_000);
+            assertThat(world.mirror.topic(TOPIC).partitions()).isEqualTo(partitions);
+            assertThat(world.mirror.topic(TOPIC).configs()).doesNotContainKey("max.message.bytes");
+            assertThat(world.onKagami(0)).isEqualTo(world.onSource(0));
+            assertThat(world.mirror.committed(GROUP, TOPIC, 0)).isEqualTo(-1);
+            assertKept(world, count(before));
+
+            MirrorResponse preview = ok(world.undo(null, Permit.DRY_RUN));
+            assertThat(UndoWorld.value(preview, StatusCode.UNDO_RESTORES, "records")).isEqualTo(Long.toString(count(before)));
+            assertThat(UndoWorld.value(preview, StatusCode.UNDO_APPLICATIONS, "groups")).contains(GROUP);
+            assertThat(world.mirror.topic(TOPIC).sourceTopicId()).isEqualTo(world.source.topics.get(TOPIC).id);
+
+            ok(world.undo());
+            assertReturned(world, before, later);
+            assertNothingKept(world);
+        });
+    }
+
+    @Test
+    void anAcceptDeletesOnlyTheOldTopic() {
+        UndoWorld.simulate(1, world -> {
+            mirrored(world);
+            recreate(world, PARTITIONS, 3);
+            Uuid successor = world.mirror.topic(TOPIC).id();
+
+            ok(world.mirror.operator.accept(TOPIC));
+
+            assertThat(world.mirror.topic(TOPIC).id()).isEqualTo(successor);
+            assertThat(refusal(world.undo())).containsExactly(StatusCode.UNDO_NOTHING);
+            assertNothingKept(world);
+        });
+    }
+
+    @Test
+    void eachUndoReversesTheLatestMistake() {
+        UndoWorld.simulate(1, world -> {
+            Snapshot before = mirrored(world);
+            List<SimpleRecord> later = new ArrayList<>(recreate(world, 1, 3));
+            recreate(world, 1, 0);
+            later.addAll(recreate(world, 1, 2));
+            world.deleteOnSource();
+            world.mirror.run(SYNCS_MS);
+
+            for (int records : List.of(2, 5)) {
+                assertThat(ok(world.undo()).topics().getFirst().causes())
+                        .anyMatch(cause -> cause.is(StatusCode.UNDO_LEAVES_EARLIER));
+                assertThat(world.onSource(0).values()).containsExactlyElementsOf(later.subList(5 - records, 5));
+            }
+            assertThat(ok(world.undo()).topics().getFirst().causes())
+                    .noneMatch(cause -> cause.is(StatusCode.UNDO_LEAVES_EARLIER));
+
+            assertReturned(world, before, later);
+            assertNothingKept(world);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theOldTopicReturnsAlthoughItsSuccessorIsGone(boolean accepted) {
+        UndoWorld.simulate(1, world -> {
+            Snapshot before = mirrored(world);
+            recreate(world, 1, accepted ? 3 : 0);
+            world.deleteOnSource();
+            world.mirror.run(SYNCS_MS);
+            if (accepted) {
+                assertThat(world.mirror.operator.cli("mirrors", "accept", "m", "--topics", TOPIC, "--cause", "DELETED", "--yes").exitCode()).isZero();
+                assertThat(world.mirror.topic(TOPIC)).isNull();
+                assertKept(world, count(before));
+            }
+
+            ok(world.undo());
+
+            assertReturned(world, before, List.of());
+            assertNothingKept(world);
+        });
+    }
+
+    @Test
+    void partitionsWithoutRecordsAndUnreadPurgesReturnToo() {
+        UndoWorld.simulate(1, world -> {
+            Snapshot before = mirrored(world);
+            long emptiedAt = world.log(1).end;
+            world.source.groups.commit(GROUP, TOPIC, 1, emptiedAt, -1);
+            world.log(1).trim(emptiedAt);
+            world.mirror.run(SYNCS_MS);
+            ok(world.mirror.operator.accept(TOPIC));
+            world.log(0).trim(world.log(0).end - 4);
+            world.mirror.run(SYNCS_MS);
+            recreate(world, PARTITIONS, 0);
+
+            ok(world.undo());
+
+            assertThat(world.onSource(0)).isEqualTo(before.records().getFirst());
+            assertThat(world.log(1).start).isEqualTo(emptiedAt);
+            assertThat(world.snapshot().offsets()).containsExactly(before.offsets().getFirst(), emptiedAt);
+            assertNothingKept(world);
+        });
+    }
+
+    @Test
+    void theSuccessorsRecordsStayIfTheSourceLosesThemDuringTheUndo() {
+        UndoWorld.simulate(1, world -> {
+            Snapshot before = mirrored(world);
+            Uuid old = world.mirror.topic(TOPIC).id();
+            recreate(world, 1, 3);
+
+            ok(world.undoDespite(
+                    null,
+                    () -> world.mirror.topic(TOPIC) != null && world.mirror.topic(TOPIC).id().equals(old),
+                    () -> world.log(0).trim(2)));
+
+            assertThat(world.onSource(0)).containsAllEntriesOf(before.records().getFirst());
+            world.requireStandby();
+            assertThat(world.mirror.operator.kept(TOPIC).items())
+                    .extracting(KeptItem::cause, KeptItem::records)
+                    .containsExactly(tuple(Cause.UNDONE, 3L));
+        });
+    }
+
+    @Test
+    void anUndoThatIsGivenUpLeavesTheNewTopicMirrored() {
+        UndoWorld.simulate(1, world -> {
+            mirrored(world);
+            recreate(world, 1, 3);
+            Node node = world.simulated.node(1);
+
+            MirrorResponse response = world.undoDespite(
+                    null,
+                    () -> world.mirror.topic(TOPIC) != null && !world.mirror.topic(TOPIC).mirrored(),
+                    () -> node.process().call(() -> BrokerAccess.savedRanges(node.broker()).kept().stream()
+                            .map(range -> BrokerAccess.savedRanges(node.broker()).end(range.id()))
+                            .toList()));
+
+            assertThat(refusal(response)).contains(StatusCode.UNDO_GIVEN_UP);
+            awaitSuccessor(world);
+            assertThat(world.onKagami(0)).hasSize(3);
+        });
+    }
+
+    @Test
+    void aPointFromBeforeTheRecreationHasTheOldPartitions() {
+        UndoWorld.withBackup(1, world -> {
+            Snapshot before = mirrored(world);
+            world.bucket.awaitPoint();
+            long timeMs = world.bucket.awaitPoint().timeMs();
+            world.mirror.run(3_000);
+            world.write(0, 4);
+            world.settle();
+            recreate(world, 1, 0);
+
+            ok(world.undo(timeMs));
+
+            assertReturned(world, before, List.of());
+            world.requireStandby();
+            assertThat(world.mirror.operator.kept(TOPIC).items())
+                    .extracting(KeptItem::cause, KeptItem::records)
+                    .containsExactly(tuple(Cause.UNDONE, 4L));
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"salvage", "pause", "failover"})
+    void aCopyThatMustNotBeKeptOrThatAnOperatorHasTakenStaysInPlace(String reason) {
+        UndoWorld.simulate(1, world -> {
+            Snapshot before = mirrored(world);
+            ok(switch (reason) {
+                case "salvage" -> world.mirror.operator.alter("salvage", "false");
+                case "pause" -> world.mirror.operator.pause(TOPIC);
+                default -> world.mirror.operator.stop(TOPIC);
+            });
+
+            recreateOnSource(world, 1, 3);
+            world.mirror.run(4 * SYNCS_MS);
+
+            assertThat(world.onKagami(0)).isEqualTo(before.records().getFirst());
+            assertThat(world.simulated.kept().ranges()).isEmpty();
+        });
+    }
+
+    @Test
+    void theCopyStaysUntilItsRecordsAreKept() {
+        UndoWorld.simulate(1, world -> {
+            Snapshot before = mirrored(world);
+            Node node = world.simulated.node(1);
+            node.data().under("__mirror_kept").fail(call -> call.changes());
+
+            recreateOnSource(world, 1, 3);
+            world.mirror.run(8 * SYNCS_MS);
+            assertThat(world.onKagami(0)).isEqualTo(before.records().getFirst());
+
+            node.data().repair();
+            world.mirror.crash(false);
+            awaitSuccessor(world);
+            assertKept(world, count(before));
+        });
+    }
+
+    @Test
+    void aTopicThatWasStartedByItsNameGetsItsSuccessorDespiteAClientThatWouldCreateIt() {
+        UndoWorld.simulate(1, world -> {
+            mirrored(world);
+            ok(world.mirror.operator.alter("topics.include", "other"));
+            AtomicBoolean once = new AtomicBoolean();
+world.simulated.onImage(image -> {
+                if (!image.topics().containsKey(TOPIC) && once.compareAndSet(false, true)) {
+world.source.stopAll();
+                }
+            });
+            recreateOnSource(world, 1, 3);
+            world.mirror.await("the deletion", () -> world.mirror.topic(TOPIC) == null);
+
+            world.mirror.crash(true);
+            world.mirror.run(5_000);
+world.applications.client.refresh();
+world.applications.client.sendToAny(new MetadataRequestData().setAllowAutoTopicCreation(true).setTopics(List.of(new MetadataRequestData.MetadataRequestTopic().setName(TOPIC))), MetadataResponseData.class);
+            world.mirror.run(SYNCS_MS);
+            assertThat(world.mirror.topic(TOPIC)).isNull();
+
+            world.source.startAll();
+            awaitSuccessor(world);
+        });
+    }
+
+    private static void crashAt(UndoWorld world, int changes) {
+        Node node = world.simulated.node(1);
+        node.machine().crashAt(changes, () -> world.mirror.kill(node, true));
+        world.mirror.run(SYNCS_MS);
+        node.machine().crashAt(Integer.MAX_VALUE, () -> {});
+        world.mirror.restartAll();
+    }
+
+    @Test
+    @Tag("full")
+    void aCrashAtAnyMomentOfTheReplacementOrItsUndoLosesNothing() {
+        for (int changes = 0; changes < 240; changes += 7) {
+            int moment = changes;
+            UndoWorld.simulate(1, world -> {
+                Snapshot before = mirrored(world);
+                Node node = world.simulated.node(1);
+// A single node loses what it has not flushed.
+node.stop().join();
+world.mirror.restartAll();
+world.settle();
+List<SimpleRecord> later = recreateOnSource(world, 1, 3);
+                crashAt(world, moment);
+                awaitSuccessor(world);
+                assertKept(world, count(before));
+
+                world.undoDespite(
+                        null,
+                        () -> world.simulated.kept().ranges().stream().anyMatch(range -> range.cause() == Cause.UNDONE),
+                        () -> {
+                            crashAt(world, moment);
+                        });
+                if (world.source.logs(TOPIC).size() == 1) {
+                    ok(world.undo());
+                }
+                assertReturned(world, before, later);
+            });
+        }
+    }
+}
