@@ -72,6 +72,15 @@ groups:
           summary: "Topic {{ $labels.topic }} was deleted and created again on the source of mirror {{ $labels.mirror }}. Kagami keeps the old records and does not mirror the new topic, so a failover would lose the new records."
           remedy: "If that was intended, run `kagami mirrors accept --topics='{{ $labels.topic | reReplaceAll `[.]` `\\.` | reReplaceAll `^all$` `(all)` }}' -- {{ $labels.mirror }}`, which deletes the old records and mirrors the new topic. If it was a mistake, run `kagami mirrors undo --topics='{{ $labels.topic | reReplaceAll `[.]` `\\.` | reReplaceAll `^all$` `(all)` }}' -- {{ $labels.mirror }}`, which returns the old records to the source."
 
+      - alert: KagamiRecreatedTopicKept
+        expr: max by (job, mirror) (kagami_mirror_kept_bytes{cause="RECREATED"}) > 0 unless on (job, mirror) kagami_mirror_recreated_partitions > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "One or more topics were deleted and created again on the source of mirror {{ $labels.mirror }}. Kagami mirrors the new topics, and keeps the old ones beside them. A failover would give the applications only the new ones."
+          remedy: "List the topics with `kagami mirrors kept -- {{ $labels.mirror }}`. If that was a mistake, run `kagami mirrors undo --topics=TOPIC -- {{ $labels.mirror }}`. If it was intended, run `kagami mirrors accept --topics=TOPIC -- {{ $labels.mirror }}`, or wait until kept.retention.ms has passed, if it is set."
+
       - alert: KagamiKeptRecordsExpiring
         expr: max by (job, mirror) (kagami_mirror_kept_items{expiry="IMMINENT"}) > 0
         labels:

@@ -226,6 +226,22 @@ tests:
           - {labels: '{alertname="KagamiSourceTopicRecreated"}', value: 1}
       - {expr: ALERTS, eval_time: 4m, exp_samples: []}
 
+  - name: the predecessor of a recreated topic is a warning, unless a new topic is not mirrored
+    interval: 1m
+    input_series:
+      - {series: 'kagami_mirror_kept_bytes{job="kagami", mirror="m", cause="RECREATED"}', values: 9 9 9 9 0}
+      - {series: 'kagami_mirror_recreated_partitions{job="kagami", mirror="m", topic="t"}', values: _ _ 3 3 stale}
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 1m
+        exp_samples:
+          - {labels: '{alertname="KagamiRecreatedTopicKept", severity="warning"}', value: 1}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="KagamiSourceTopicRecreated"}', value: 1}
+      - {expr: ALERTS, eval_time: 4m, exp_samples: []}
+
   - name: the commands for a recreated topic select no other topic
     interval: 1m
     input_series:

@@ -1,8 +1,5 @@
 package io.kagami.mirror;
 
-import java.util.stream.Collectors;
-import java.util.Set;
-import io.kagami.mirror.ports.TopicCopy;
 import io.kagami.mirror.config.EngineOptions;
 import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.config.MirrorKey;
@@ -32,6 +29,7 @@ import io.kagami.mirror.ports.LossLedger;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.ports.SavedRanges;
 import io.kagami.mirror.ports.SyncedOffsets;
+import io.kagami.mirror.ports.TopicCopy;
 import io.kagami.mirror.sync.configs.core.DestinationConfigs;
 import io.kagami.mirror.sync.configs.core.EffectiveConfigs;
 import io.kagami.mirror.sync.configs.core.Offloading;
@@ -42,8 +40,10 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.protocol.Errors;
 

@@ -46,6 +46,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -125,6 +126,7 @@ public final class MirrorFixture {
                         arguments -> DEFAULTS.get((String) arguments[0]),
                         "problem",
                         any -> null));
+        cluster.put("topicDeltas", any -> (Supplier<List<LocalCluster.TopicDelta>>) List::of);
         cluster.put("clusterId", any -> "destination");
         cluster.put("leadership", any -> leadership);
         cluster.put("configs", any -> localConfigs);

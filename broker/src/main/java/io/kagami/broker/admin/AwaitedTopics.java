@@ -1,16 +1,16 @@
 package io.kagami.broker.admin;
 
-import io.kagami.protocol.status.KeptItem;
-import java.util.stream.Collectors;
-import java.util.Set;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.core.TopicSelector;
+import io.kagami.protocol.status.KeptItem;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * The topic names that must not be created automatically. One that a running mirror would discover, or is replacing after a recreation on the source, would block the mirror topic. While writes are forwarded, any name
@@ -42,8 +42,11 @@ final class AwaitedTopics {
                             .filter(mirror -> isRunning(image, mirror))
                             .map(mirror -> MirrorConfig.stored(mirror.configs()).discovery())
                             .filter(Objects::nonNull)
-.toList(),
-image.topicIndex().keptRanges().stream().filter(range -> range.cause() == KeptItem.Cause.RECREATED).map(range -> range.origin().topic()).collect(Collectors.toSet()));
+                            .toList(),
+                    image.topicIndex().keptRanges().stream()
+                            .filter(range -> range.cause() == KeptItem.Cause.RECREATED)
+                            .map(range -> range.origin().topic())
+                            .collect(Collectors.toSet()));
             filters = current;
         }
         return current;

@@ -25,15 +25,12 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -67,8 +64,7 @@ class OrdinaryMonthIT {
             "log.retention.check.interval.ms", "30000",
             "log.segment.delete.delay.ms", "6000",
             "log.cleaner.backoff.ms", "1500");
-    private static final String RECREATED_ALERT = "KagamiSourceTopicRecreated";
-    private static final Pattern ACCEPT = Pattern.compile("`(kagami mirrors accept [^`]*)`");
+
     private static final Pattern RECORD_FILE = Pattern.compile("salvage/.*|(?!unchanged).*\\.log.*");
     private static final String DISKS = "alertname!~\"KagamiDisk(SpaceLow|NearFloor)\"";
     private static final String REPARTITION = "totals-by-shop-repartition";
@@ -92,9 +88,6 @@ class OrdinaryMonthIT {
     private Admin admin;
     private ApplicationProcess application;
     private PrometheusProcess prometheus;
-
-    /** All that the operator has typed to change something. */
-    private final Set<String> commands = new LinkedHashSet<>();
 
     /** Feeds the application. */
     private static final class Shops implements AutoCloseable {
@@ -151,14 +144,12 @@ class OrdinaryMonthIT {
                     + prometheus.labels("count by (alertname) (ALERTS{alertstate=\"firing\"})", "alertname"));
             change(day);
             writeToCompactedTopics();
-            operateUntil(end);
+            Eventually.within(SOON).until(() -> System.nanoTime() >= end);
         }
         long purgedBefore = logStart(nodes.admin(), REPARTITION);
-        Eventually.within(KEPT.plus(SOON)).until(() -> {
-            operate();
-            return prometheus.query("ALERTS{" + DISKS + "}").isEmpty()
-                    && prometheus.query("sum(kagami_mirror_kept_items) > 0").isEmpty();
-        });
+        Eventually.within(KEPT.plus(SOON))
+                .until(() -> prometheus.query("ALERTS{" + DISKS + "}").isEmpty()
+                        && prometheus.query("sum(kagami_mirror_kept_items) > 0").isEmpty());
         Eventually.succeeds(SOON, () -> assertThat(largeFiles()).isEmpty());
         // The application's topics and Kagami's own logs have grown meanwhile.
         assertThat(growth(former, diskBytes()))
@@ -173,20 +164,22 @@ class OrdinaryMonthIT {
         Announce.say("Pending or firing at some time: "
                 + prometheus.labels("count by (alertname) (count_over_time(ALERTS[1h]))", "alertname"));
         assertNothingIsLeft();
-        assertThat(fired("critical")).containsExactly(RECREATED_ALERT);
+        assertThat(fired("critical")).isEmpty();
         assertThat(fired("warning"))
                 .contains(
                         "KagamiSourceTopicDeleted",
+                        "KagamiRecreatedTopicKept",
                         "KagamiConfigHeld",
                         "KagamiUnreadRecordsDeleted",
                         "KagamiKeptRecordsExpiring")
                 .isSubsetOf(
                         "KagamiSourceTopicDeleted",
+                        "KagamiRecreatedTopicKept",
                         "KagamiConfigHeld",
                         "KagamiUnreadRecordsDeleted",
                         "KagamiKeptRecordsExpiring",
                         "KagamiNodeDown");
-        assertThat(commands).hasSameSizeAs(RECREATED);
+
         RECREATED.forEach(topic -> RawComparer.assertIdentical(kafka.bootstrap(), nodes.bootstrap(), topic));
         assertThat(Fill.get(nodes.admin().listTopics().names()))
                 .containsExactlyInAnyOrderElementsOf(Fill.get(admin.listTopics().names()))
@@ -324,24 +317,6 @@ class OrdinaryMonthIT {
             nodes.node(id).sigterm();
         }
         nodes.start();
-    }
-
-    private void operateUntil(long endNanos) {
-        Eventually.within(SOON).pollInSameThread().until(() -> {
-            operate();
-            return System.nanoTime() >= endNanos;
-        });
-    }
-
-    /** The operator reacts to one alert only, and runs each of its commands once. */
-    private void operate() throws InterruptedException {
-        for (String remedy : prometheus.remedies(RECREATED_ALERT)) {
-            Matcher accept = ACCEPT.matcher(remedy);
-            assertThat(accept.find()).as(remedy).isTrue();
-            if (commands.add(accept.group(1))) {
-                Guide.run(Guide.confirmed(accept.group(1)), nodes.bootstrap());
-            }
-        }
     }
 
     private void awaitReady() {

@@ -108,15 +108,6 @@ final class PrometheusProcess implements AutoCloseable {
                 .toList();
     }
 
-    /** The remedies of the firing alerts with this name. */
-    List<String> remedies(String name) throws InterruptedException {
-        return list(get("alerts"), "data", "alerts").stream()
-                .filter(alert -> at(alert, "state").equals("firing")
-                        && at(alert, "labels", "alertname").equals(name))
-                .map(alert -> at(alert, "annotations", "remedy").toString())
-                .toList();
-    }
-
     /** One label of each series of an instant query. */
     List<String> labels(String expression, String label) throws InterruptedException {
         Object response = get("query?query=" + URLEncoder.encode(expression, StandardCharsets.UTF_8));

@@ -320,6 +320,7 @@ public final class ReadinessCheck {
         List<LocalTopic> remaining = new ArrayList<>();
         for (LocalTopic topic : active) {
             boolean exists = sourceTopics.contains(topic.name());
+            assessor.predecessor(topic.name()).ifPresent(notice -> deleted.add(notice, topic.name()));
 
             boolean canFailOver = !forecast.assessment().refusals().containsKey(topic.name())
                     && !forecast.stalls().containsKey(topic.name());

@@ -136,7 +136,8 @@ final class AcceptCommand {
         List<Item> items = Stream.concat(
                         grown(ids, present, found), present.stream().filter(item -> ids.contains(item.id())))
                 // Passing a retention gap can extend a range, and no undo may find a predecessor without its ranges.
-.sorted(Comparator.<Item, Boolean>comparing(item -> !Item.isSaved(item.id())).thenComparing(item -> Item.keptIdOf(item.id()).isPresent()))
+                .sorted(Comparator.<Item, Boolean>comparing(item -> !Item.isSaved(item.id()))
+                        .thenComparing(item -> Item.keptIdOf(item.id()).isPresent()))
                 .toList();
         check(ids, items, present, found);
         if (expired && !items.stream().allMatch(due)) {

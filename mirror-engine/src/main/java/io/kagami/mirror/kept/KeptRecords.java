@@ -1,6 +1,5 @@
 package io.kagami.mirror.kept;
 
-import io.kagami.mirror.undo.coordinator.Predecessors;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Feature;
@@ -19,6 +18,8 @@ import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.sync.configs.ConfigSync;
+import io.kagami.mirror.undo.coordinator.Predecessors;
+import io.kagami.mirror.undo.coordinator.TopicReplacements;
 import io.kagami.protocol.MirrorMessages.ListKeptRecordsResponse;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.status.KeptItem;
@@ -87,8 +88,9 @@ public final class KeptRecords {
             SourceCluster source,
             PartitionLeaders leaders,
             ConfigSync configs,
-Predecessors predecessors,
-Commands commands) {
+            Predecessors predecessors,
+            TopicReplacements replacements,
+            Commands commands) {
         this.mirror = mirror;
         this.commands = commands;
         LogItems logs = new LogItems(mirror, configs);
@@ -98,8 +100,9 @@ Commands commands) {
                 leaders,
                 logs,
                 new SavedItems(mirror.cluster(), mirror.saved(), mirror.ledger()),
-predecessors,
-commands::isInUndo);
+                predecessors,
+                replacements,
+                commands::isInUndo);
         this.counts = new RecordCounts(mirror, source, leaders, logs);
         this.removals = new Removals(mirror, term, survey, commands);
         this.expiry = new ExpiryTimer(mirror);

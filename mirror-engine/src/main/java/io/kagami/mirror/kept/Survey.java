@@ -1,8 +1,5 @@
 package io.kagami.mirror.kept;
 
-import io.kagami.mirror.ports.KeptRange;
-import io.kagami.mirror.kept.core.Amount;
-import io.kagami.mirror.undo.coordinator.Predecessors;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -10,6 +7,7 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.role.TopicRole;
 import io.kagami.mirror.kept.LogItems.OnSource;
+import io.kagami.mirror.kept.core.Amount;
 import io.kagami.mirror.kept.core.Inventory;
 import io.kagami.mirror.kept.core.Item;
 import io.kagami.mirror.loop.Flow;
@@ -22,6 +20,8 @@ import io.kagami.mirror.source.SourceConfigs;
 import io.kagami.mirror.source.SourceIdentity.Doubt;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
+import io.kagami.mirror.undo.coordinator.Predecessors;
+import io.kagami.mirror.undo.coordinator.TopicReplacements;
 import io.kagami.protocol.status.KeptItem.Cause;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
@@ -42,8 +42,9 @@ record Survey(
         PartitionLeaders leaders,
         LogItems logs,
         SavedItems files,
-Predecessors predecessors,
-Predicate<String> inUndo) {
+        Predecessors predecessors,
+        TopicReplacements replacements,
+        Predicate<String> inUndo) {
     private static final long SOURCE_TIMEOUT_MS = 5_000;
     private static final long FILES_TIMEOUT_MS = 15_000;
 
@@ -73,19 +74,32 @@ Predicate<String> inUndo) {
         }
     }
 
-    /** It never fails. */
+    /** It never fails. A survey that a replacement has overtaken would mix two topics of one name, so it is repeated. */
     CompletableFuture<Result> run() {
-        return run(SavedItems.Entries.NONE);
+        return afterReplacements()
+                .thenCompose(before -> run(SavedItems.Entries.NONE)
+                        .thenCompose(found -> afterReplacements()
+                                .thenCompose(after ->
+                                        after.equals(before) ? completedFuture(found) : run(SavedItems.Entries.NONE))));
+    }
+
+    private CompletableFuture<Long> afterReplacements() {
+        return mirror.flow().within(SOURCE_TIMEOUT_MS, replacements.settled(), -1L);
     }
 
     /** Reuses the ledger entries of an earlier survey, if it can. Nothing may be removed by such a result. */
     CompletableFuture<Result> run(SavedItems.Entries previous) {
         Flow flow = mirror.flow();
         SavedItems.Listing late = files.withoutFiles(mirror.name(), "the ledger does not respond");
-        return flow.within(FILES_TIMEOUT_MS, Stages.branch(
-   flow.resume(predecessors.load()),
-   loaded -> flow.on(files.list(mirror.name(), previous)),
-   failure -> completedFuture(files.withoutFiles(mirror.name(), "the recreated topics cannot be listed: " + Texts.reason(failure)))), late)
+        return flow.within(
+                        FILES_TIMEOUT_MS,
+                        Stages.branch(
+                                flow.resume(predecessors.load()),
+                                loaded -> flow.on(files.list(mirror.name(), previous)),
+                                failure -> completedFuture(files.withoutFiles(
+                                        mirror.name(),
+                                        "the recreated topics cannot be listed: " + Texts.reason(failure)))),
+                        late)
                 .thenCompose(listing -> {
                     List<LocalTopic> topics = List.copyOf(mirror.cluster().topicsOf(mirror.name()));
                     return leaders.settledStatuses(
@@ -96,7 +110,9 @@ Predicate<String> inUndo) {
                                         .map(LocalTopic::name)
                                         .toList();
                                 boolean skips = mirror.isFrozen()
-                                        || (asked.isEmpty() && listing.byId().isEmpty() && predecessors.replaced().isEmpty());
+                                        || (asked.isEmpty()
+                                                && listing.byId().isEmpty()
+                                                && predecessors.replaced().isEmpty());
                                 return (skips
                                                 ? completedFuture(SourceView.SILENT)
                                                 : flow.within(SOURCE_TIMEOUT_MS, askSource(asked), SourceView.SILENT))
@@ -162,9 +178,19 @@ Predicate<String> inUndo) {
         }
         listing.byId().values().stream()
                 .filter(saved -> !isReturning(saved, statuses) && !repeatsLog(saved, statuses))
-.forEach(saved -> items.add(saved.item()));
-predecessors.replaced().forEach(row -> items.add(new Item(
-   Item.idOfPredecessor(row.name(), row.topicId()), row.name(), row.topicId(), Cause.RECREATED, Amount.NONE, true, true, null, null)));
+                .forEach(saved -> items.add(saved.item()));
+        predecessors
+                .replaced()
+                .forEach(row -> items.add(new Item(
+                        Item.idOfPredecessor(row.name(), row.topicId()),
+                        row.name(),
+                        row.topicId(),
+                        Cause.RECREATED,
+                        Amount.NONE,
+                        true,
+                        true,
+                        null,
+                        null)));
 
         long logBytes = mirrored.stream()
                 .flatMap(topic -> statuses.of(topic.name()).stream())
@@ -192,12 +218,13 @@ predecessors.replaced().forEach(row -> items.add(new Item(
 
     /** Before a recreated topic's copy is deleted, and after an undo has refilled it, the topic's own item stands for its ranges. */
     private static boolean repeatsLog(SavedItems.Saved saved, StatusSnapshot statuses) {
-        return saved instanceof SavedItems.Range(KeptRange range, _, _)
-                && range.cause() == Cause.RECREATED
-                && statuses.of(range.origin().topic()).stream()
-                        .filter(part -> part.id().equals(range.origin()))
+        return saved instanceof SavedItems.Range kept
+                && kept.range().cause() == Cause.RECREATED
+                && statuses.of(kept.range().origin().topic()).stream()
+                        .filter(part -> part.id().equals(kept.range().origin()))
                         .flatMap(part -> part.log().stream())
-                        .anyMatch(log -> log.startOffset() <= range.fromOffset() && range.toOffset() <= log.endOffset());
+                        .anyMatch(log -> log.startOffset() <= kept.range().fromOffset()
+                                && kept.range().toOffset() <= log.endOffset());
     }
 
     /** An item expires only while its topic is plainly mirrored, or gone. */
@@ -215,9 +242,10 @@ predecessors.replaced().forEach(row -> items.add(new Item(
                 .isPresent();
         boolean replaced = item.cause() == Cause.RECREATED
                 && predecessors.get(item.topicId()).isPresent()
-                && local.filter(topic -> !topic.role().isMirroredBy(mirror.name())).isEmpty();
+                && local.filter(topic -> !topic.role().isMirroredBy(mirror.name()))
+                        .isEmpty();
         return item.restrict(
-(mirrored || replaced || item.cause() == Cause.UNDOING) && !mirror.isFrozen(),
+                (mirrored || replaced || item.cause() == Cause.UNDOING) && !mirror.isFrozen(),
                 plain && !mirror.isFrozen(),
                 obstacle(item.topic()).orElse(null));
     }

@@ -1,7 +1,5 @@
 package io.kagami.mirror.peer;
 
-import io.kagami.protocol.status.KeptItem;
-import io.kagami.protocol.ledger.Salvaged;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.LogMatch;
@@ -23,7 +21,9 @@ import io.kagami.mirror.status.StopReport;
 import io.kagami.mirror.status.TotalLag;
 import io.kagami.mirror.status.TruncationPreview;
 import io.kagami.protocol.Causes;
+import io.kagami.protocol.ledger.Salvaged;
 import io.kagami.protocol.platform.Tasks;
+import io.kagami.protocol.status.KeptItem;
 import io.kagami.protocol.status.Notice;
 import java.util.HashSet;
 import java.util.List;

@@ -1,6 +1,5 @@
 package io.kagami.mirror.peer;
 
-import io.kagami.protocol.status.KeptItem;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -31,6 +30,7 @@ import io.kagami.mirror.status.TotalLag;
 import io.kagami.mirror.status.TruncationPreview;
 import io.kagami.protocol.client.admin.Batches;
 import io.kagami.protocol.platform.Tasks;
+import io.kagami.protocol.status.KeptItem;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -448,7 +448,8 @@ public final class PartitionLeaders {
     }
 
     /** See {@link LeaderCalls#keepLogs}. The result is ordered by partition. Fails if a leader does. */
-    public CompletableFuture<List<LeaderCalls.KeptLog>> keepLogs(List<MirrorPartition> partitions, KeptItem.Cause cause) {
+    public CompletableFuture<List<LeaderCalls.KeptLog>> keepLogs(
+            List<MirrorPartition> partitions, KeptItem.Cause cause) {
         return call(partitions, WORK_TIMEOUT_MS, (peer, led) -> peer.keepLogs(led, cause))
                 .thenCompose(PartitionLeaders::values)
                 .thenApply(responses -> responses.stream()

@@ -142,7 +142,8 @@ public interface PushCalls {
     record OldKeyStep(long nextOffset, boolean ended, KeySurvey.OldKeys keys) {}
 
     /** Reads the next keys of one partition of the old topic from a log of this cluster, which may be mirrored or kept. */
-    CompletionStage<OldKeyStep> oldKeys(MirrorPartition log, int partition, int partitions, long fromOffset, List<Long> wanted);
+    CompletionStage<OldKeyStep> oldKeys(
+            MirrorPartition log, int partition, int partitions, long fromOffset, List<Long> wanted);
 
     /** What the push of a mirrored log into a new topic would cost. The other parameters are those of a {@link Target}. */
     CompletionStage<PushCost> estimate(MirrorPartition partition, Map<String, String> retention, boolean sweeps);
@@ -153,8 +154,8 @@ public interface PushCalls {
      * @param recordBytes the largest record takes at least so many
      */
     record Outlook(Traces traces, boolean gaps, long sizeInBytes, long recordBytes) {
-public static final Outlook EMPTY = new Outlook(Traces.NONE, false, 0, 0);
-}
+        public static final Outlook EMPTY = new Outlook(Traces.NONE, false, 0, 0);
+    }
 
     /**
      * What a push from this offset would leave on the target. A buffer knows only the start of its source's log. Requires format version 11.

@@ -30,9 +30,9 @@ public interface FailoverStore {
         /** A write requires format version 10. */
         KEPT(7),
         /** A write requires format version 11, as does one of the next two. */
-PLACEMENTS(16),
+        PLACEMENTS(16),
         UNDO_UNITS(17),
-PREDECESSORS(18);
+        PREDECESSORS(18);
 
         private final int code;
 

@@ -1,11 +1,11 @@
 package io.kagami.mirror.ports;
 
-import java.util.Optional;
 import io.kagami.protocol.ledger.Salvaged;
 import io.kagami.protocol.status.KeptId;
 import io.kagami.protocol.status.KeptItem.Cause;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.Uuid;
 
@@ -29,9 +29,9 @@ public interface SavedRanges {
     CompletionStage<Void> end(KeptId id);
 
     /** As {@link #end}, but a range with records below the ID's stays as it is. */
- CompletionStage<Void> endIfWhole(KeptId id);
+    CompletionStage<Void> endIfWhole(KeptId id);
 
-/** The range's log, which its leader reads like any other. It lacks what is {@link KeptRange#pinned}. Empty if the range has ended. */
+    /** The range's log, which its leader reads like any other. It lacks what is {@link KeptRange#pinned}. Empty if the range has ended. */
     Optional<MirrorPartition> logOf(KeptRange range);
 
     /** Whether a disk of the cluster is full. */

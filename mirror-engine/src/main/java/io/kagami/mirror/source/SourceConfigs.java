@@ -90,10 +90,10 @@ public final class SourceConfigs {
     }
 
     public void forget(String topic) {
-results.remove(topic);
-}
+        results.remove(topic);
+    }
 
-/** Forgets the results of all other topics. */
+    /** Forgets the results of all other topics. */
     public void retain(Set<String> topics) {
         long oldestMs = mirror.executor().elapsedMs() - UNUSED_KEPT_MS;
         results.entrySet()

@@ -24,7 +24,7 @@ public enum FindingKind {
     CUT,
     /** Damaged offsets or files. */
     DAMAGE,
-    /** A topic that the source has deleted. */
+    /** A topic that the source has deleted, and perhaps created again. */
     DELETED,
     /** Free disk space on the destination. */
     DISK,

@@ -239,6 +239,10 @@ public enum StatusCode {
             DIFFERS,
             "the topic was recreated on the source: its ID is {topicId}, was {previousId}; nothing was truncated",
             Remedy.REPLACE_TOPIC),
+    PREDECESSOR_KEPT(
+            DIFFERS,
+            "the source has recreated the topic, so a failover gives the applications only the new one; the old one is kept",
+            Remedy.STOP_TOPIC),
     SOURCE_OFFSET_DECREASED(
             DIFFERS,
             "the topic was recreated on the source: its {bound} offset decreased from {previous} to {offset} in leader epoch {epoch}",

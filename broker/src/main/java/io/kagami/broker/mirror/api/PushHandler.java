@@ -1,7 +1,5 @@
 package io.kagami.broker.mirror.api;
 
-import io.kagami.protocol.status.KeptItem;
-import java.util.stream.Stream;
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.CurrentImage;
 import io.kagami.broker.metadata.core.ClusterImage;
@@ -29,6 +27,7 @@ import io.kagami.protocol.Printable;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.acl.AclResource;
 import io.kagami.protocol.security.SecurityKeys;
+import io.kagami.protocol.status.KeptItem;
 import io.kagami.protocol.status.MirrorOperation.Kind;
 import java.util.List;
 import java.util.Map;
@@ -39,6 +38,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -107,17 +107,20 @@ public final class PushHandler {
                             requireSupport(request, image, Feature.UNDO, "An undo");
 
                             // The source may have deleted the successor of a recreated topic too.
-Stream<String> replaced = image.topicIndex().keptRanges().stream()
-   .filter(range -> range.cause() == KeptItem.Cause.RECREATED && range.origin().mirror().equals(request.mirror()))
-   .map(range -> range.origin().topic());
-List<String> visible = Stream.concat(image.topicsOf(request.mirror()).keySet().stream(), replaced).distinct()
-.filter(name -> access.allows(AclOperation.DESCRIBE, AclResource.TOPIC, name))
-.toList();
-List<String> names =
-isRepeated(request, image, id) ? List.of() : select(request, visible, "mirrored");
-requireSameTopics(request, image, id);
-names.forEach(name -> authorize(
-name, access, AclOperation.READ, AclOperation.ALTER, AclOperation.DELETE));
+                            Stream<String> replaced = image.topicIndex().keptRanges().stream()
+                                    .filter(range -> range.cause() == KeptItem.Cause.RECREATED
+                                            && range.origin().mirror().equals(request.mirror()))
+                                    .map(range -> range.origin().topic());
+                            List<String> visible = Stream.concat(
+                                            image.topicsOf(request.mirror()).keySet().stream(), replaced)
+                                    .distinct()
+                                    .filter(name -> access.allows(AclOperation.DESCRIBE, AclResource.TOPIC, name))
+                                    .toList();
+                            List<String> names =
+                                    isRepeated(request, image, id) ? List.of() : select(request, visible, "mirrored");
+                            requireSameTopics(request, image, id);
+                            names.forEach(name -> authorize(
+                                    name, access, AclOperation.READ, AclOperation.ALTER, AclOperation.DELETE));
                             Set<String> words = Set.copyOf(request.topics());
                             TopicRequest selection = new TopicRequest(
                                     names,

@@ -1,10 +1,10 @@
 package io.kagami.broker.mirror.kept;
 
-import io.kagami.broker.metadata.core.KeptLogs;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.core.Brokers;
+import io.kagami.broker.metadata.core.KeptLogs;
 import io.kagami.broker.mirror.shard.ShardContext;
 import io.kagami.broker.network.rpc.NodeCalls;
 import io.kagami.broker.partition.Partitions;
@@ -71,7 +71,9 @@ final class ClusterSavedRanges implements SavedRanges {
 
     @Override
     public CompletionStage<Void> endIfWhole(KeptId id) {
-        return store.change(id.range(), range -> range.fromOffset() < id.fromOffset() ? Optional.of(range) : range.from(id.toOffset()));
+        return store.change(
+                id.range(),
+                range -> range.fromOffset() < id.fromOffset() ? Optional.of(range) : range.from(id.toOffset()));
     }
 
     @Override

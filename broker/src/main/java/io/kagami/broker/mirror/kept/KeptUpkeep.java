@@ -1,7 +1,5 @@
 package io.kagami.broker.mirror.kept;
 
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.broker.metadata.core.ClusterImage;
@@ -23,6 +21,8 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -171,11 +171,12 @@ final class KeptUpkeep {
         return Optional.ofNullable(image.topics().get(OwnTopics.MIRROR_LEDGER))
                 .flatMap(ledger -> settledReplicas(ledger.partition(0)))
                 .map(spares -> Stream.concat(
-                                replicas.stream().filter(node -> image.topicIndex().replicasOn(node) > keptReplicas.getOrDefault(node, 0L)),
+                                replicas.stream()
+                                        .filter(node -> image.topicIndex().replicasOn(node)
+                                                > keptReplicas.getOrDefault(node, 0L)),
                                 spares.stream())
                         .distinct()
                         .limit(replicas.size())
                         .toList());
     }
-
 }

@@ -115,9 +115,10 @@ public final class NodeKeptRanges implements AutoCloseable {
         }
         CompletableFuture<Optional<Salvaged>> kept = Flow.attempt(
                         () -> writer.keep(log, new RangeWriter.Request(origin, purpose, from, to)))
-                .exceptionallyCompose(failure -> lacksHeap(failure) && purpose.cause() != Cause.PURGED && purpose.cause() != Cause.RECREATED
-                        ? save(log, from, to)
-                        : CompletableFuture.failedFuture(failure));
+                .exceptionallyCompose(failure ->
+                        lacksHeap(failure) && purpose.cause() != Cause.PURGED && purpose.cause() != Cause.RECREATED
+                                ? save(log, from, to)
+                                : CompletableFuture.failedFuture(failure));
         boolean failingOver = purpose.cause() == Cause.DISCARDED
                 && node.cluster()
                         .image()

@@ -178,6 +178,7 @@ public final class ClusterMetadataPort implements LocalCluster {
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality") // the listing is cached for one image
     public Collection<LocalTopic> topicsOf(String mirror) {
         ClusterImage image = cluster.image();
         Listing known = listing;
@@ -185,9 +186,12 @@ public final class ClusterMetadataPort implements LocalCluster {
             known = new Listing(image, new ConcurrentHashMap<>());
             listing = known;
         }
-        return known.byMirror().computeIfAbsent(mirror, name -> image.topicsOf(name).values().stream()
-                .map(ClusterMetadataPort::local)
-                .toList());
+        return known.byMirror()
+                .computeIfAbsent(
+                        mirror,
+                        name -> image.topicsOf(name).values().stream()
+                                .map(ClusterMetadataPort::local)
+                                .toList());
     }
 
     @Override
@@ -489,7 +493,7 @@ public final class ClusterMetadataPort implements LocalCluster {
                 names.add(name + "-" + number);
             }
         }
-        return names;
+        return List.copyOf(names);
     }
 
     @Override

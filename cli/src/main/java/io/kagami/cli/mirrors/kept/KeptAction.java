@@ -97,7 +97,7 @@ public final class KeptAction extends MirrorAction {
                 read);
     }
 
-    /** It names one topic, because each needs its own decision. Of the undoable ones, a recreated topic comes first, because it cannot wait. */
+    /** It names one topic, because each needs its own decision. Of the undoable ones, a recreated topic comes first, because its undo grows with the new topic. */
     private List<String> decision(KeptList list) {
         List<String> undoing = list.topicsWith(Cause.UNDOING);
         Set<String> blocked = list.items().stream()

@@ -36,6 +36,9 @@ class ChangingTopicsTest {
     private static final String JOB_INPUT = "t-job-in";
     private static final String JOB_OUTPUT = "t-job-out";
 
+    /** Of the accounts that were recreated. */
+    private final Map<String, Integer> firstTransfers = new HashMap<>();
+
     private MirrorWorld world;
     private Source source;
     private Target target;
@@ -58,6 +61,7 @@ class ChangingTopicsTest {
             bank = transactions.register("bank", 7_000, 0, version);
             bank.initialize();
             accounts.clear();
+            firstTransfers.clear();
             List.of(LEDGER, JOB_INPUT, JOB_OUTPUT).forEach(topic -> source.create(topic, 1));
             world.configs.put("failover.consistent", "true");
             scenario.run();
@@ -134,7 +138,9 @@ class ChangingTopicsTest {
         assertThat(hasCut(account)).as(account).isTrue();
         assertThat(values(account))
                 .containsExactlyInAnyOrderElementsOf(values(LEDGER).stream()
-                        .filter(value -> value.startsWith(account + "/"))
+                        .filter(value -> value.startsWith(account + "/")
+                                && Integer.parseInt(value.substring(account.length() + 1))
+                                        >= firstTransfers.getOrDefault(account, 0))
                         .toList());
     }
 
@@ -156,6 +162,7 @@ class ChangingTopicsTest {
                 source.delete(name);
                 if (step % 9 == 8) {
                     source.create(name, 1);
+                    firstTransfers.put(name, transfers);
                 }
             }
         }
@@ -338,6 +345,8 @@ class ChangingTopicsTest {
     @Test
     void aRecreatedOutputTopicIsNamedForPlainGroups() {
         simulate(1, 2, () -> {
+            // The old copy stays in place, because this mirror keeps no ranges.
+            world.configs.put("salvage", "false");
             source.create("t-out", 1);
             source.log(LEDGER, 0).put(record("input"));
             start();
@@ -361,6 +370,8 @@ class ChangingTopicsTest {
     @ValueSource(ints = {0, 100, 200, 300, 400})
     void theOffsetsOfARecreatedTopicDoNotReachTheOldCopy(int intoRoundMs) {
         simulate(1, 2, () -> {
+            // The old copy stays in place, because this mirror keeps no ranges.
+            world.configs.put("salvage", "false");
             source.create("t-in", 1);
             IntStream.range(0, 5).forEach(i -> source.log("t-in", 0).put(record("old")));
             source.groups.commit("worker", "t-in", 0, 1, -1);

@@ -359,6 +359,8 @@ class AcceptTest extends KeptScenarios {
     @Tag("full")
     void theNextCoordinatorResumes(boolean afterDeletion) {
         simulate(3, () -> {
+            // The old copy stays in place, because this mirror keeps no ranges.
+            ok(world.operator.alter("salvage", "false"));
             ok(world.operator.alter("topics.include", null));
             recreate("t1");
             ListKeptRecordsResponse preview = world.operator.kept("t1");

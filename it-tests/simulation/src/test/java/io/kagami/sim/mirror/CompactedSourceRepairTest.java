@@ -67,8 +67,9 @@ class CompactedSourceRepairTest extends DamageScenarios {
         world.world.nodes().forEach(node -> Harm.VALUE.to(batch(node, 1, 1)));
         for (int pass = 0; pass < 2; pass++) {
             assertThat(scrub()).isOne();
-            world.await("the ledger entry", () -> world.ledger().stream()
-                    .anyMatch(entry -> entry.kind() == LedgerEntry.Kind.DAMAGED));
+            world.await(
+                    "the ledger entry",
+                    () -> world.ledger().stream().anyMatch(entry -> entry.kind() == LedgerEntry.Kind.DAMAGED));
             assertThat(consume(0, 6)).containsOnlyKeys(0L, 1L, 2L, 3L, 5L);
             assertThat(world.ledger())
                     .filteredOn(entry -> entry.kind() != LedgerEntry.Kind.SOURCE_RECREATED)
@@ -100,6 +101,8 @@ class CompactedSourceRepairTest extends DamageScenarios {
     @Test
     void aRecreatedTopicIsNeitherUsedNorAwaited() {
         simulate(() -> {
+            // The old copy stays in place, because this mirror keeps no ranges.
+            world.configs.put("salvage", "false");
             mirrorKeys("compact");
             create(1);
             put("u", "v", "w", "x", "y", "z");
@@ -193,8 +196,10 @@ class CompactedSourceRepairTest extends DamageScenarios {
             Harm.VALUE.to(batch(leader(), 2, 0));
 
             assertThat(scrub()).isOne();
-            world.await("the ledger entry", () -> world.ledger().stream()
-                    .anyMatch(entry -> entry.kind() == LedgerEntry.Kind.DAMAGED && entry.firstOffset() == 6));
+            world.await(
+                    "the ledger entry",
+                    () -> world.ledger().stream()
+                            .anyMatch(entry -> entry.kind() == LedgerEntry.Kind.DAMAGED && entry.firstOffset() == 6));
         });
     }
 

@@ -55,6 +55,8 @@ class DeletedSourceTopicTest {
     @Test
     void aRecreatedTopicIsNotReadyUntilItIsMirrored() {
         MirrorWorld.simulate(world -> {
+            // The old copy stays in place, because this mirror keeps no ranges.
+            world.configs.put("salvage", "false");
             delete(world);
             world.source.create("t1", 1).partitions.forEach(world.source::produce);
             assertThat(kinds(world, "all", Severity.ERROR)).contains("NOT_MIRRORED");

@@ -32,8 +32,10 @@ class MirroringTest {
     }
 
     private static void awaitPermanentFailure(MirrorWorld world) {
-        world.await("a permanent failure", () -> world.states("t0").stream()
-                .allMatch(state -> state.phase() == Phase.FAILED && state.retryAttempt() == -1));
+        world.await(
+                "a permanent failure",
+                () -> world.states("t0").stream()
+                        .allMatch(state -> state.phase() == Phase.FAILED && state.retryAttempt() == -1));
     }
 
     @Test
@@ -193,6 +195,8 @@ class MirroringTest {
     @Test
     void aRecreatedSourceTopicIsNeverAppendedToTheOldLogAndNoPermissionTruncatesIt() {
         simulate(world -> {
+            // The old copy stays in place, because this mirror keeps no ranges.
+            world.configs.put("salvage", "false");
             long end = mirrored(world, 1, 5).end;
             world.source.produce(world.source.create("t0", 1).partitions.get(0), 10);
             awaitPermanentFailure(world);
@@ -367,8 +371,10 @@ class MirroringTest {
             world.source.logs("t0").forEach(log -> world.source.produce(log, 5));
             world.await("the failure", () -> world.phase("t0") == Phase.FAILED);
             assertThat(world.state("t0", 0).error()).matches(notice(StatusCode.FETCH_TOO_LARGE, "reason", 1048576));
-            world.await("the other partitions", () -> IntStream.range(1, 6)
-                    .allMatch(p -> world.log("t0", p).end() == world.source.log("t0", p).end));
+            world.await(
+                    "the other partitions",
+                    () -> IntStream.range(1, 6)
+                            .allMatch(p -> world.log("t0", p).end() == world.source.log("t0", p).end));
             assertThat(world.states("t0").subList(1, 6))
                     .allMatch(state -> state.phase() == Phase.MIRRORING && state.retryAttempt() == 0);
             world.world.node(1).settings().remove(limit);

@@ -1,7 +1,5 @@
 package io.kagami.sim.mirror;
 
-import io.kagami.protocol.status.KeptItem;
-import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.group.core.record.GroupRecord;
 import io.kagami.broker.metadata.core.PartitionImage;
 import io.kagami.broker.metadata.core.TopicImage;
@@ -279,7 +277,6 @@ final class PartitionAudit {
         return topic.role().lastStop().isUndo()
                 && source.topics.values().stream().noneMatch(each -> each.id.equals(topic.sourceTopicId()));
     }
-
 
     /** What the source lacks after a handover is restored in another epoch. A transaction whose marker lies above it may become padding. */
     private static boolean isHistory(Stored added, Stored earlier) {

@@ -346,6 +346,8 @@ class RetentionSyncTest extends PartitionScenarios {
     @Test
     void theConfigsOfARecreatedSourceTopicDoNotReachTheOldCopy() {
         simulate(() -> {
+            // The old copy stays in place, because this mirror keeps no ranges.
+            world.configs.put("salvage", "false");
             begin(5);
             create(1);
             world.source.configs.put("t0", Map.of("cleanup.policy", "compact"));

@@ -213,7 +213,8 @@ class ShareGroupsTest {
 
     @Test
     void theProgressInARecreatedTopicDoesNotReachTheOldCopy() {
-        simulateWhole(() -> {
+        // The old copy stays in place, because this mirror keeps no ranges.
+        simulate(Map.of("salvage", "false"), () -> {
             acceptOnSource(0, 10);
             input = world.source.create("tin", 1).partitions.get(0);
             input.appendBatch(25, 10);
@@ -367,10 +368,11 @@ class ShareGroupsTest {
     private void restartAfterFormat7() {
         Node node = world.world.node(1);
         var type = new GroupFact.AwaitsUpgrade("q", world.topic("tout").id(), true).key();
-        node.process().call(() -> BrokerAccess.syncedOffsets(node.broker())
-                .put(MirrorWorld.MIRROR, Map.of(type, 0L))
-                .toCompletableFuture()
-                .join());
+        node.process()
+                .call(() -> BrokerAccess.syncedOffsets(node.broker())
+                        .put(MirrorWorld.MIRROR, Map.of(type, 0L))
+                        .toCompletableFuture()
+                        .join());
         world.crash(false);
     }
 
@@ -495,8 +497,9 @@ class ShareGroupsTest {
                     firstRead.set(true);
                 } else if (response instanceof DescribeShareGroupOffsetsResponseData offsets
                         && firstRead.getAndSet(false)) {
-                    offsets.groups().forEach(group -> group.topics()
-                            .forEach(topic -> topic.partitions().forEach(row -> row.setLag(0))));
+                    offsets.groups()
+                            .forEach(group -> group.topics()
+                                    .forEach(topic -> topic.partitions().forEach(row -> row.setLag(0))));
                 }
                 return response;
             };

@@ -48,6 +48,8 @@ class TruncationGuardsTest extends PartitionScenarios {
     @Test
     void aTopicWithAnotherIdTruncatesNothing() {
         simulate(() -> {
+            // The old copy stays in place, because this mirror keeps no ranges.
+            world.configs.put("salvage", "false");
             divergeAndThen(() -> world.source.intercept = (request, response) -> {
                 if (response instanceof MetadataResponseData metadata) {
                     metadata.topics().forEach(topic -> topic.setTopicId(new Uuid(7, 7)));

@@ -117,10 +117,7 @@ class OffloadedPushTest {
     @Test
     void aFailoverWithoutTheBucketKeepsTheRecordsAndTheirPins() {
         simulate(1, true, world -> {
-            EarlyOutage outage = new EarlyOutage(world);
-            outage.handOver(log -> log.history.floorKey(log.end / 2));
-            world.mirror.run(3_000);
-            outage.strike(EarlyOutage.Kind.TARGET_DOWN);
+            EarlyOutage outage = handOverAndLoseTheTarget(world);
             long copiedBack = world.mirror.log(TOPIC, 0).end();
             bucket.faults = call -> SimBucket.Result.OUTAGE;
             world.insist(() -> world.operator.stop(TOPIC, Permit.FORCE));

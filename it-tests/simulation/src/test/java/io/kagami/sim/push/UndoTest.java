@@ -92,10 +92,11 @@ class UndoTest {
         simulate(world -> {
             mirror(world);
             deleteOnSource(world);
+            world.mirror.run(SYNCS_MS);
+            ok(world.operator.stop(TOPIC));
             world.source.create(TOPIC, PARTITIONS);
             world.log(0).appendBatch(3, 10);
             world.mirror.run(SYNCS_MS);
-            ok(world.operator.stop(TOPIC));
             ok(world.operator.push(TOPIC, Permit.RECREATE));
             world.mirror.crash(false);
             world.mirror.run(SYNCS_MS);

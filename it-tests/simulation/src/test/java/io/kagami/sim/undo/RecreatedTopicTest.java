@@ -1,8 +1,5 @@
 package io.kagami.sim.undo;
 
-import java.util.concurrent.atomic.AtomicBoolean;
-import org.apache.kafka.common.message.MetadataResponseData;
-import org.apache.kafka.common.message.MetadataRequestData;
 import static io.kagami.sim.mirror.Operator.ok;
 import static io.kagami.sim.undo.UndoWorld.GROUP;
 import static io.kagami.sim.undo.UndoWorld.PARTITIONS;
@@ -15,6 +12,7 @@ import static org.assertj.core.api.Assertions.tuple;
 import io.kagami.broker.BrokerAccess;
 import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.status.KeptItem;
 import io.kagami.protocol.status.KeptItem.Cause;
 import io.kagami.protocol.status.StatusCode;
@@ -24,17 +22,22 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The source's new topic is mirrored at once, and the old one is kept beside it. */
 class RecreatedTopicTest {
-    private static final Map<String, String> CONFIGS = Map.of("retention.ms", "987654321", "max.message.bytes", "77777");
+    private static final Map<String, String> CONFIGS =
+            Map.of("retention.ms", "987654321", "max.message.bytes", "77777");
 
     private static Snapshot mirrored(UndoWorld world) {
         world.mirrorTopic(CONFIGS);
@@ -111,14 +114,42 @@ class RecreatedTopicTest {
             assertThat(world.mirror.committed(GROUP, TOPIC, 0)).isEqualTo(-1);
             assertKept(world, count(before));
 
+            assertThat(world.mirror.operator.check(TOPIC).findings())
+                    .filteredOn(finding -> finding.notice().is(StatusCode.PREDECESSOR_KEPT))
+                    .extracting(finding -> finding.severity())
+                    .containsExactly(Severity.WARNING);
+            assertThat(world.mirror.operator.describe().health().notes())
+                    .anyMatch(note -> note.is(StatusCode.PREDECESSOR_KEPT));
+
             MirrorResponse preview = ok(world.undo(null, Permit.DRY_RUN));
-            assertThat(UndoWorld.value(preview, StatusCode.UNDO_RESTORES, "records")).isEqualTo(Long.toString(count(before)));
-            assertThat(UndoWorld.value(preview, StatusCode.UNDO_APPLICATIONS, "groups")).contains(GROUP);
+            assertThat(UndoWorld.value(preview, StatusCode.UNDO_RESTORES, "records"))
+                    .isEqualTo(Long.toString(count(before)));
+            assertThat(UndoWorld.value(preview, StatusCode.UNDO_APPLICATIONS, "groups"))
+                    .contains(GROUP);
             assertThat(world.mirror.topic(TOPIC).sourceTopicId()).isEqualTo(world.source.topics.get(TOPIC).id);
 
             ok(world.undo());
             assertReturned(world, before, later);
             assertNothingKept(world);
+        });
+    }
+
+    @Test
+    void aFailoverNamesTheOldTopicAndKeepsIt() {
+        UndoWorld.simulate(1, world -> {
+            Snapshot before = mirrored(world);
+            recreate(world, 1, 3);
+            world.mirror.run(SYNCS_MS);
+            world.source.stopAll();
+
+            ok(world.mirror.operator.stop(TOPIC));
+
+            assertThat(world.onKagami(0)).hasSize(3);
+            assertThat(world.mirror.operator.receipts().getLast().differenceCodes())
+                    .anyMatch(difference -> difference.code().equals(StatusCode.PREDECESSOR_KEPT.name()));
+            assertThat(world.mirror.operator.kept(TOPIC).items())
+                    .extracting(KeptItem::cause, KeptItem::records, KeptItem::undoable)
+                    .containsExactly(tuple(Cause.RECREATED, count(before), false));
         });
     }
 
@@ -169,7 +200,11 @@ class RecreatedTopicTest {
             world.deleteOnSource();
             world.mirror.run(SYNCS_MS);
             if (accepted) {
-                assertThat(world.mirror.operator.cli("mirrors", "accept", "m", "--topics", TOPIC, "--cause", "DELETED", "--yes").exitCode()).isZero();
+                assertThat(world.mirror
+                                .operator
+                                .cli("mirrors", "accept", "m", "--topics", TOPIC, "--cause", "DELETED", "--yes")
+                                .exitCode())
+                        .isZero();
                 assertThat(world.mirror.topic(TOPIC)).isNull();
                 assertKept(world, count(before));
             }
@@ -198,7 +233,8 @@ class RecreatedTopicTest {
 
             assertThat(world.onSource(0)).isEqualTo(before.records().getFirst());
             assertThat(world.log(1).start).isEqualTo(emptiedAt);
-            assertThat(world.snapshot().offsets()).containsExactly(before.offsets().getFirst(), emptiedAt);
+            assertThat(world.snapshot().offsets())
+                    .containsExactly(before.offsets().getFirst(), emptiedAt);
             assertNothingKept(world);
         });
     }
@@ -212,7 +248,8 @@ class RecreatedTopicTest {
 
             ok(world.undoDespite(
                     null,
-                    () -> world.mirror.topic(TOPIC) != null && world.mirror.topic(TOPIC).id().equals(old),
+                    () -> world.mirror.topic(TOPIC) != null
+                            && world.mirror.topic(TOPIC).id().equals(old),
                     () -> world.log(0).trim(2)));
 
             assertThat(world.onSource(0)).containsAllEntriesOf(before.records().getFirst());
@@ -232,10 +269,13 @@ class RecreatedTopicTest {
 
             MirrorResponse response = world.undoDespite(
                     null,
-                    () -> world.mirror.topic(TOPIC) != null && !world.mirror.topic(TOPIC).mirrored(),
-                    () -> node.process().call(() -> BrokerAccess.savedRanges(node.broker()).kept().stream()
-                            .map(range -> BrokerAccess.savedRanges(node.broker()).end(range.id()))
-                            .toList()));
+                    () -> world.mirror.topic(TOPIC) != null
+                            && !world.mirror.topic(TOPIC).mirrored(),
+                    () -> node.process()
+                            .call(() -> BrokerAccess.savedRanges(node.broker()).kept().stream()
+                                    .map(range -> BrokerAccess.savedRanges(node.broker())
+                                            .end(range.id()))
+                                    .toList()));
 
             assertThat(refusal(response)).contains(StatusCode.UNDO_GIVEN_UP);
             awaitSuccessor(world);
@@ -269,17 +309,35 @@ class RecreatedTopicTest {
     void aCopyThatMustNotBeKeptOrThatAnOperatorHasTakenStaysInPlace(String reason) {
         UndoWorld.simulate(1, world -> {
             Snapshot before = mirrored(world);
-            ok(switch (reason) {
-                case "salvage" -> world.mirror.operator.alter("salvage", "false");
-                case "pause" -> world.mirror.operator.pause(TOPIC);
-                default -> world.mirror.operator.stop(TOPIC);
-            });
+            ok(
+                    switch (reason) {
+                        case "salvage" -> world.mirror.operator.alter("salvage", "false");
+                        case "pause" -> world.mirror.operator.pause(TOPIC);
+                        default -> world.mirror.operator.stop(TOPIC);
+                    });
 
             recreateOnSource(world, 1, 3);
             world.mirror.run(4 * SYNCS_MS);
 
             assertThat(world.onKagami(0)).isEqualTo(before.records().getFirst());
             assertThat(world.simulated.kept().ranges()).isEmpty();
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"5, 10, false", "5, 11, true", "4, 4, true"})
+    void theCopiesStayInPlaceIfTheSourceLosesHalfOfItsTopicsAtOnce(int lost, int topics, boolean replaced) {
+        UndoWorld.simulate(1, world -> {
+            world.mirror.configs.put("topics.include", ".*");
+            IntStream.range(1, topics).forEach(number -> world.source.create("t" + number, 1));
+            mirrored(world);
+            Uuid old = world.mirror.topic(TOPIC).id();
+
+            IntStream.range(1, lost).forEach(number -> world.source.delete("t" + number));
+            recreateOnSource(world, 1, 3);
+            world.mirror.run(2 * SYNCS_MS);
+
+            assertThat(world.mirror.topic(TOPIC).id()).isEqualTo(replaced ? world.source.topics.get(TOPIC).id : old);
         });
     }
 
@@ -307,9 +365,9 @@ class RecreatedTopicTest {
             mirrored(world);
             ok(world.mirror.operator.alter("topics.include", "other"));
             AtomicBoolean once = new AtomicBoolean();
-world.simulated.onImage(image -> {
+            world.simulated.onImage(image -> {
                 if (!image.topics().containsKey(TOPIC) && once.compareAndSet(false, true)) {
-world.source.stopAll();
+                    world.source.stopAll();
                 }
             });
             recreateOnSource(world, 1, 3);
@@ -317,8 +375,12 @@ world.source.stopAll();
 
             world.mirror.crash(true);
             world.mirror.run(5_000);
-world.applications.client.refresh();
-world.applications.client.sendToAny(new MetadataRequestData().setAllowAutoTopicCreation(true).setTopics(List.of(new MetadataRequestData.MetadataRequestTopic().setName(TOPIC))), MetadataResponseData.class);
+            world.applications.client.refresh();
+            world.applications.client.sendToAny(
+                    new MetadataRequestData()
+                            .setAllowAutoTopicCreation(true)
+                            .setTopics(List.of(new MetadataRequestData.MetadataRequestTopic().setName(TOPIC))),
+                    MetadataResponseData.class);
             world.mirror.run(SYNCS_MS);
             assertThat(world.mirror.topic(TOPIC)).isNull();
 
@@ -343,11 +405,11 @@ world.applications.client.sendToAny(new MetadataRequestData().setAllowAutoTopicC
             UndoWorld.simulate(1, world -> {
                 Snapshot before = mirrored(world);
                 Node node = world.simulated.node(1);
-// A single node loses what it has not flushed.
-node.stop().join();
-world.mirror.restartAll();
-world.settle();
-List<SimpleRecord> later = recreateOnSource(world, 1, 3);
+                // A single node loses what it has not flushed.
+                node.stop().join();
+                world.mirror.restartAll();
+                world.settle();
+                List<SimpleRecord> later = recreateOnSource(world, 1, 3);
                 crashAt(world, moment);
                 awaitSuccessor(world);
                 assertKept(world, count(before));

@@ -60,7 +60,7 @@ public final class Discovery {
     private final SourceCluster source;
     private final PartitionLeaders leaders;
     private final TopicStarter starter;
-private final Recreations recreations;
+    private final Recreations recreations;
 
     private final ExcludedTopics exclusion;
 
@@ -89,8 +89,13 @@ private final Recreations recreations;
     /** Why the last round saw only named topics although it needed all, or null. */
     private String listingFailure;
 
-    public Discovery(MirrorContext mirror, SourceCluster source, PartitionLeaders leaders, TopicStarter starter, Recreations recreations) {
-this.recreations = recreations;
+    public Discovery(
+            MirrorContext mirror,
+            SourceCluster source,
+            PartitionLeaders leaders,
+            TopicStarter starter,
+            Recreations recreations) {
+        this.recreations = recreations;
         this.mirror = mirror;
         this.source = source;
         this.leaders = leaders;
@@ -268,6 +273,11 @@ this.recreations = recreations;
                                         * locals.stream()
                                                 .mapToLong(MetadataDiff.Local::partitions)
                                                 .sum());
+        recreations.onRefreshed(
+                findings.stream()
+                        .filter(each -> each instanceof Finding.Missing || each instanceof Finding.Recreated)
+                        .count(),
+                locals.size());
         // A new mirror that sees no topic usually waits for its ACLs.
         if (act(findings, metadata, informed) || nothingVisible || (locals.isEmpty() && !unreadable.isEmpty())) {
             next = Math.min(next, CONFIRM_MS);
@@ -279,7 +289,7 @@ this.recreations = recreations;
             }
         });
         leaders.local().sourceRefreshed();
-recreations.onRefreshed();
+
         LeftOutRanges.store(mirror, leaders);
         if (again) {
             again = false;
@@ -292,10 +302,14 @@ recreations.onRefreshed();
         boolean paired = source.mirrors().isPaired();
         if (paired != mirror.cluster().isPaired(mirror.name())
                 && mirror.cluster().supports(Feature.FORMAT_11)) {
-            mirror.onLoop(mirror.cluster().setPaired(mirror.name(), paired), stored -> {}, failure -> LOG.atInfo()
-                    .addKeyValue("mirror", mirror.name())
-                    .addKeyValue("reason", Texts.reason(failure))
-                    .log("Cannot store whether the source copies this cluster; retrying at the next metadata refresh"));
+            mirror.onLoop(
+                    mirror.cluster().setPaired(mirror.name(), paired),
+                    stored -> {},
+                    failure -> LOG.atInfo()
+                            .addKeyValue("mirror", mirror.name())
+                            .addKeyValue("reason", Texts.reason(failure))
+                            .log(
+                                    "Cannot store whether the source copies this cluster; retrying at the next metadata refresh"));
         }
     }
 
@@ -310,16 +324,16 @@ recreations.onRefreshed();
         for (Finding finding : findings) {
             if (finding instanceof Finding.NewTopic found) {
                 if (!recreations.isReplacing(found.topic())) {
-fresh.add(found.topic());
-}
-due.add(found.topic());
+                    fresh.add(found.topic());
+                }
+                due.add(found.topic());
             } else if (finding instanceof Finding.Missing lost) {
                 if (informed) {
                     onSuspicion(lost.topic(), 0, stillMissing, StatusCode.TOPIC_DELETED.of());
                 }
             } else if (finding instanceof Finding.Recreated recreated) {
                 onRecreated(recreated);
-} else if (finding instanceof Finding.Identified known) {
+            } else if (finding instanceof Finding.Identified known) {
                 identified.put(known.topic(), known.is());
             } else if (finding instanceof Finding.Grown grown) {
                 due.add(grown.topic());

@@ -13,5 +13,10 @@ public interface Recreations {
     /** Whether the topic is between two copies, so that nothing else may create it. */
     boolean isReplacing(String topic);
 
-    void onRefreshed();
+    /**
+     * Precedes the other calls of a refresh.
+     *
+     * @param lost those of the mirror's topics that the source has deleted or recreated
+     */
+    void onRefreshed(long lost, int topics);
 }

@@ -35,6 +35,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -45,6 +46,7 @@ public final class Assessor {
     private static final long WARNING_MS = 2_000;
 
     private final MirrorContext mirror;
+    private final Predicate<String> hasPredecessor;
     private final SourceCluster source;
     private final Syncs syncs;
     private final LagMemory lags;
@@ -69,7 +71,9 @@ public final class Assessor {
             PartitionLeaders leaders,
             Syncs syncs,
             LagMemory lags,
-            ConsistentCuts cuts) {
+            ConsistentCuts cuts,
+            Predicate<String> hasPredecessor) {
+        this.hasPredecessor = hasPredecessor;
         this.mirror = mirror;
         this.source = source;
         this.syncs = syncs;
@@ -238,6 +242,7 @@ public final class Assessor {
         if (!starts.isEmpty()) {
             differences.add(StatusCode.RECORDS_LEFT_OUT.of(starts.summary(mirror.compacted(topic.name()))));
         }
+        predecessor(topic.name()).ifPresent(differences::add);
         differences.addAll(notRestored(topic));
         notInPoint(topic, statuses).ifPresent(differences::add);
         for (Notice notice : syncs.differences(topic.name())) {
@@ -257,6 +262,13 @@ public final class Assessor {
             differences.add(StatusCode.PARTITIONS_LEFT_OUT.of(partitions, topic.partitions()));
         }
         return differences;
+    }
+
+    /** Empty unless the topic has replaced one that is still kept. */
+    public Optional<Notice> predecessor(String topic) {
+        return hasPredecessor.test(topic)
+                ? Optional.of(mirror.config().prefix().adapt(StatusCode.PREDECESSOR_KEPT.of()))
+                : Optional.empty();
     }
 
     /** The handed-over records that the log lacks, and that only the nodes of the original cluster retained. */

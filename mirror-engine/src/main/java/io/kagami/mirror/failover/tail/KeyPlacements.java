@@ -1,8 +1,5 @@
 package io.kagami.mirror.failover.tail;
 
-import java.util.TreeSet;
-import java.util.Set;
-import io.kagami.mirror.ports.TopicCopy;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -15,6 +12,7 @@ import io.kagami.mirror.peer.PushCalls.TailRange;
 import io.kagami.mirror.ports.FailoverStore.Table;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.ports.TopicCopy;
 import io.kagami.mirror.push.core.KeyHash;
 import io.kagami.mirror.push.core.KeyPlacement;
 import io.kagami.mirror.push.core.KeySurvey;
@@ -28,6 +26,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -110,7 +110,7 @@ final class KeyPlacements {
      */
     CompletableFuture<KeyPlacement> of(
             TopicCopy copy, Uuid sourceTopicId, List<Range> ranges, boolean begun, boolean dryRun) {
-LocalTopic topic = copy.topic();
+        LocalTopic topic = copy.topic();
         Extent extent = new Extent(sourceTopicId, ranges.stream().map(Range::to).toList());
         return rows.load().thenCompose(loaded -> {
             Optional<Row> stored = stored(topic, sourceTopicId);
@@ -160,7 +160,7 @@ LocalTopic topic = copy.topic();
 
     /** A topic has one survey at a time. It outlasts a request that has stopped waiting, and the next request gets its result or its failure. */
     private CompletableFuture<Outcome> survey(TopicCopy copy, Extent extent, List<Range> ranges) {
-LocalTopic topic = copy.topic();
+        LocalTopic topic = copy.topic();
         Survey last = surveys.get(topic.topicId());
         if (last != null && last.outcome().isCompletedExceptionally()) {
             return surveys.remove(topic.topicId()).outcome();
@@ -186,7 +186,9 @@ LocalTopic topic = copy.topic();
                         1,
                         partition -> readNew(survey, copy.topic(), sourceTopicId, partition, ranges.get(partition)))
                 .thenCompose(read -> flow.each(
-                        survey.wanted().isEmpty() ? Set.<Integer>of() : new TreeSet<>(copy.logs().keySet()),
+                        survey.wanted().isEmpty()
+                                ? Set.<Integer>of()
+                                : new TreeSet<>(copy.logs().keySet()),
                         PARTITIONS_AT_ONCE,
                         partition -> readOld(survey, copy, partition)))
                 .thenApply(read -> survey.decide());
@@ -197,8 +199,14 @@ LocalTopic topic = copy.topic();
         return flow.iterate(
                 range.from(),
                 next -> next >= range.to() || survey.isFull(),
-                next -> flow.retry(RETRY_MS, () -> comparer.thisNode()
-                                .newKeys(topic.name(), partition, new TailRange(0, sourceTopicId, 0, List.of(), next, range.to()), topic.partitions()))
+                next -> flow.retry(
+                                RETRY_MS,
+                                () -> comparer.thisNode()
+                                        .newKeys(
+                                                topic.name(),
+                                                partition,
+                                                new TailRange(0, sourceTopicId, 0, List.of(), next, range.to()),
+                                                topic.partitions()))
                         .thenApply(step -> {
                             survey.addNew(partition, step.keys());
                             return step.nextOffset();
@@ -211,7 +219,10 @@ LocalTopic topic = copy.topic();
         return flow.iterate(
                 new OldKeyStep(0, false, null),
                 OldKeyStep::ended,
-                last -> flow.retry(RETRY_MS, () -> comparer.leader(log).oldKeys(log, partition, copy.topic().partitions(), last.nextOffset(), wanted))
+                last -> flow.retry(
+                                RETRY_MS,
+                                () -> comparer.leader(log)
+                                        .oldKeys(log, partition, copy.topic().partitions(), last.nextOffset(), wanted))
                         .thenApply(step -> {
                             survey.addOld(partition, step.keys());
                             return step;

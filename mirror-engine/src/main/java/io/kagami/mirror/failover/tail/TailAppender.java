@@ -1,6 +1,5 @@
 package io.kagami.mirror.failover.tail;
 
-import io.kagami.mirror.ports.TopicCopy;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.Failpoint;
@@ -16,6 +15,7 @@ import io.kagami.mirror.ports.FailoverStore.Table;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.ports.TopicCopy;
 import io.kagami.mirror.push.core.KeyPlacement;
 import io.kagami.mirror.push.core.SavedTarget.Range;
 import io.kagami.mirror.sync.covered.RowCodec;
@@ -83,7 +83,7 @@ public final class TailAppender {
      */
     public CompletableFuture<KeyPlacement> place(
             TopicCopy copy, Uuid sourceTopicId, List<Range> ranges, boolean dryRun) {
-LocalTopic topic = copy.topic();
+        LocalTopic topic = copy.topic();
         if (sourceTopicId.equals(topic.sourceTopicId())
                 || topic.sourceTopicId().equals(Uuid.ZERO_UUID)
                 || ranges.stream().allMatch(range -> range.from() >= range.to())) {

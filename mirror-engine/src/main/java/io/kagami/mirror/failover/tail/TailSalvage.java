@@ -225,7 +225,8 @@ public final class TailSalvage {
         return flow.within(
                 Math.max(0, deadlineMs - mirror.executor().elapsedMs()),
                 tails.appender()
-                        .place(mirror.copyOf(topic.get(0).topic()),
+                        .place(
+                                mirror.copyOf(topic.get(0).topic()),
                                 topic.get(0).key().topicId(),
                                 ranges,
                                 options.contains(Permit.DRY_RUN)),

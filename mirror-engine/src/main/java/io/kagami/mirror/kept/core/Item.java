@@ -1,8 +1,8 @@
 package io.kagami.mirror.kept.core;
 
-import io.kagami.protocol.status.KeptItem;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.KeptId;
+import io.kagami.protocol.status.KeptItem;
 import io.kagami.protocol.status.KeptItem.Cause;
 import java.util.List;
 import java.util.Optional;
@@ -89,22 +89,23 @@ public record Item(
 
     /** Whether the ID is that of a range or a file, rather than of records in the topic's log. */
     public static boolean isSaved(String id) {
-return KeptItem.isSaved(id) || Stream.of(
-                        Cause.DELETED,
-                        Cause.RECREATED,
-                        Cause.CONFIG_HELD,
-                        Cause.RECORDS_HELD,
-                        Cause.HELD_AFTER_FAILOVER,
-                        Cause.RETENTION_GAP,
-                        Cause.UNDOING)
-                .noneMatch(cause -> hasCause(id, cause));
+        return KeptItem.isSaved(id)
+                || Stream.of(
+                                Cause.DELETED,
+                                Cause.RECREATED,
+                                Cause.CONFIG_HELD,
+                                Cause.RECORDS_HELD,
+                                Cause.HELD_AFTER_FAILOVER,
+                                Cause.RETENTION_GAP,
+                                Cause.UNDOING)
+                        .noneMatch(cause -> hasCause(id, cause));
     }
 
     /** Whether something on the source has caused it, rather than a command on this cluster. */
     boolean isCausedBySource() {
         return !isSaved(id)
                 || cause == Cause.RECREATED
-|| cause == Cause.UNREAD_DELETED
+                || cause == Cause.UNREAD_DELETED
                 || cause == Cause.BEFORE_GAP
                 || cause == Cause.SOURCE_TRUNCATED;
     }

@@ -22,7 +22,6 @@ import java.util.OptionalInt;
  */
 record NewTopicPlan(PushPeers peers, LocalTopic local, DestinationConfigs own, Topic target, boolean undo) {
 
-
     /** Whether the topic was mirrored from the target. */
     private boolean returns() {
         return undo

@@ -1,6 +1,5 @@
 package io.kagami.mirror.push.coordinator;
 
-import io.kagami.mirror.ports.TopicCopy;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -20,6 +19,7 @@ import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalPushes;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.ports.TopicCopy;
 import io.kagami.mirror.push.core.ConfigChanges;
 import io.kagami.mirror.push.core.PushConfigs;
 import io.kagami.mirror.push.core.PushProgress;
@@ -143,10 +143,15 @@ record PushPeers(
     CompletableFuture<PushOutlook> outlook(
             TopicCopy copy, ToLongFunction<MirrorPartition> from, Map<String, String> retention, long compactionLagMs) {
         return flow().each(
-                        mirror.cluster().supports(Feature.FORMAT_11) ? mirror.partitionsOf(copy.topic()) : List.<MirrorPartition>of(),
+                        mirror.cluster().supports(Feature.FORMAT_11)
+                                ? mirror.partitionsOf(copy.topic())
+                                : List.<MirrorPartition>of(),
                         PARTITIONS_AT_ONCE,
                         id -> copy.log(id.partition())
-                                .map(log -> atLeader(log, leader -> leader.outlook(log, from.applyAsLong(id), retention, compactionLagMs)))
+                                .map(log -> atLeader(
+                                        log,
+                                        leader ->
+                                                leader.outlook(log, from.applyAsLong(id), retention, compactionLagMs)))
                                 .orElse(completedFuture(PushCalls.Outlook.EMPTY)))
                 .thenApply(PushOutlook::new);
     }

@@ -559,7 +559,11 @@ final class PushPlan {
             return completedFuture(null);
         }
         FinalConfigs last = configs().last();
-        return peers.outlook(peers.mirror().copyOf(local), this::firstOffset, Map.of(), noFillers == null ? last.compactionLagMs() : -1)
+        return peers.outlook(
+                        peers.mirror().copyOf(local),
+                        this::firstOffset,
+                        Map.of(),
+                        noFillers == null ? last.compactionLagMs() : -1)
                 .thenCompose(outlook -> {
                     traces = outlook.traces();
                     notices.addAll(Traces.notices(traces));

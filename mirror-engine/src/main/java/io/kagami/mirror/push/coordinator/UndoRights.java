@@ -1,12 +1,10 @@
 package io.kagami.mirror.push.coordinator;
 
-import java.util.stream.Stream;
-import io.kagami.mirror.ports.TopicCopy;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.loop.Halt;
-import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.TopicCopy;
 import io.kagami.mirror.push.coordinator.TargetTopics.Topic;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.StatusCode;
@@ -14,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.acl.AclOperation;
 
 /** Finds all rights that the undo of one topic lacks on the source, so that one change of the ACLs is enough. Used on the mirror's loop only. */
@@ -36,11 +35,19 @@ record UndoRights(PushPeers peers, TopicCopy copy, Topic topic) {
 
     /** Fails with a {@link Halt} that names them. */
     CompletableFuture<Void> require() {
-        CompletableFuture<Boolean> creates = peers.topics().mayCreate(topic, copy.topic().partitions());
+        CompletableFuture<Boolean> creates =
+                peers.topics().mayCreate(topic, copy.topic().partitions());
         CompletableFuture<Boolean> marks = peers.topics().mayWriteMarkers(copy.name());
-        CompletableFuture<List<String>> groups = new HandoverGroups(peers, List.of(copy.name())).denied()
- .thenCombine(peers.deniedGroups(copy.keptGroups().stream().filter(peers.mirror().config().syncs().groups()::matches).toList()),
- (present, kept) -> Stream.concat(present.stream(), kept.stream()).distinct().sorted().toList());
+        CompletableFuture<List<String>> groups = new HandoverGroups(peers, List.of(copy.name()))
+                .denied()
+                .thenCombine(
+                        peers.deniedGroups(copy.keptGroups().stream()
+                                .filter(peers.mirror().config().syncs().groups()::matches)
+                                .toList()),
+                        (present, kept) -> Stream.concat(present.stream(), kept.stream())
+                                .distinct()
+                                .sorted()
+                                .toList());
         CompletableFuture<Boolean> seesCleaner = peers.mirror().compacted(copy.overrides())
                 ? peers.topics().mayDescribeBroker(topic.controller())
                 : completedFuture(true);

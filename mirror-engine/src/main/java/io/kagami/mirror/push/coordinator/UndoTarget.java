@@ -1,15 +1,14 @@
 package io.kagami.mirror.push.coordinator;
 
-import io.kagami.mirror.ports.TopicCopy;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.peer.PushCalls;
-import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
+import io.kagami.mirror.ports.TopicCopy;
 import io.kagami.mirror.push.coordinator.TargetTopics.Template;
 import io.kagami.mirror.push.coordinator.TargetTopics.Topic;
 import io.kagami.mirror.push.core.ConfigChanges;
@@ -159,7 +158,8 @@ public final class UndoTarget {
     /** Says with which replicas and overrides a deleted or recreated topic returns. */
     public Notice creation(TopicCopy copy, State state) {
         return SourceReplicas.of(configsOf(copy)).isPresent()
-                ? new NewTopicPlan(peers, copy.topic(), configsOf(copy), state.topic(), true).notice(template(copy, state))
+                ? new NewTopicPlan(peers, copy.topic(), configsOf(copy), state.topic(), true)
+                        .notice(template(copy, state))
                 : StatusCode.UNDO_LACKS_SETTINGS.of();
     }
 
@@ -178,8 +178,7 @@ public final class UndoTarget {
 
     /** Whether this cluster retains more than the source will. */
     public boolean keepsHistory(TopicCopy copy, State state) {
-        return !retention(template(copy, state).configs(), configsOf(copy))
-                .isEmpty();
+        return !retention(template(copy, state).configs(), configsOf(copy)).isEmpty();
     }
 
     /** The limits of the source's own retention, if this cluster keeps a longer history. See {@link PushCalls.Target#retention}. */
@@ -227,7 +226,8 @@ public final class UndoTarget {
                 .thenApply(all -> {
                     Map<String, LocalGroups.Standing> selected = new TreeMap<>(all);
                     copy.keptGroups().forEach(group -> selected.putIfAbsent(group, LocalGroups.Standing.NONE));
-selected.keySet().removeIf(group ->
+                    selected.keySet()
+                            .removeIf(group ->
                                     !peers.mirror().config().syncs().groups().matches(group));
                     return selected;
                 });

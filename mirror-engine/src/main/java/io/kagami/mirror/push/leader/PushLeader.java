@@ -214,7 +214,8 @@ public final class PushLeader implements PushCalls {
     public CompletionStage<NewKeyStep> newKeys(String topic, int sourcePartition, TailRange range, int oldPartitions) {
         SourceKey key = new SourceKey(topic, range.sourceTopicId(), sourcePartition);
         return context.client()
-                .metadata(topic).thenCompose(leaders -> context.comparer()
+                .metadata(topic)
+                .thenCompose(leaders -> context.comparer()
                         .read(
                                 key,
                                 range.fromOffset(),
@@ -223,9 +224,10 @@ public final class PushLeader implements PushCalls {
     }
 
     @Override
-    public CompletionStage<OldKeyStep> oldKeys(MirrorPartition id, int partition, int partitions, long fromOffset, List<Long> wanted) {
+    public CompletionStage<OldKeyStep> oldKeys(
+            MirrorPartition id, int partition, int partitions, long fromOffset, List<Long> wanted) {
         LeaderLog log = logOf(id);
-return CompletableFuture.supplyAsync(
+        return CompletableFuture.supplyAsync(
                 () -> KeyScans.ofOld(log, fromOffset, partition, partitions, new HashSet<>(wanted)),
                 mirror.pushes().readers(log.view(), fromOffset));
     }

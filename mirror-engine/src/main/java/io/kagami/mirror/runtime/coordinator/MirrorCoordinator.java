@@ -1,9 +1,5 @@
 package io.kagami.mirror.runtime.coordinator;
 
-import org.apache.kafka.common.Uuid;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
-import io.kagami.mirror.undo.coordinator.TopicReplacements;
-import io.kagami.mirror.undo.coordinator.Predecessors;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -65,6 +61,9 @@ import io.kagami.mirror.status.TotalLag;
 import io.kagami.mirror.sync.Syncs;
 import io.kagami.mirror.sync.acls.core.SourceLogins;
 import io.kagami.mirror.sync.configs.ConfigSync;
+import io.kagami.mirror.sync.offsets.core.GroupPosition;
+import io.kagami.mirror.undo.coordinator.Predecessors;
+import io.kagami.mirror.undo.coordinator.TopicReplacements;
 import io.kagami.mirror.undo.coordinator.Undos;
 import io.kagami.mirror.undo.core.LogRewrite;
 import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
@@ -90,6 +89,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
 /** The entry point of this package: the work that runs once per mirror, whichever brokers lead its partitions. Used on the mirror's loop only. */
@@ -145,13 +145,14 @@ public final class MirrorCoordinator implements CoordinatorCalls {
                 syncs.aclGate(),
                 this::beforeRejoin);
         Predecessors predecessors = new Predecessors(mirror);
-        TopicReplacements replacements = new TopicReplacements(mirror, term, source, leaders, predecessors, new Steps());
+        TopicReplacements replacements =
+                new TopicReplacements(mirror, term, source, leaders, predecessors, new Steps());
         this.discovery = new Discovery(mirror, source, leaders, starter, replacements);
         syncs.covered().discoverWith(discovery::run);
         this.checkpoints = new LagCheckpoints(mirror, source, leaders, syncs, lags);
         this.cuts = new ConsistentCuts(mirror, source, leaders, syncs, this::hasReceipt, discovery::run);
         this.cutWatch = new CutWatch(mirror, cuts);
-        this.assessor = new Assessor(mirror, source, leaders, syncs, lags, cuts);
+        this.assessor = new Assessor(mirror, source, leaders, syncs, lags, cuts, predecessors::hasReplaced);
         this.receipts = new Receipts(
                 mirror, source, leaders, syncs, lags, assessor, discovery.missingTopics(), this::onReceipt);
         Tails tails = new Tails(mirror, source, peers, receipts);
@@ -167,8 +168,9 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         this.restores = new Restores(mirror, source, leaders, syncs.failoverChanges());
         this.pushes = new Pushes(mirror, term, source.asTarget(), peers, syncs, tails, this::beforeRejoin);
         this.operations = new Operations(mirror, term, this::command);
-        this.undos = new Undos(mirror, source, leaders, syncs, pushes, tails, predecessors, replacements, operations::submit);
-        this.kept = new KeptRecords(mirror, term, source, leaders, configs, predecessors, new Steps());
+        this.undos = new Undos(
+                mirror, source, leaders, syncs, pushes, tails, predecessors, replacements, operations::submit);
+        this.kept = new KeptRecords(mirror, term, source, leaders, configs, predecessors, replacements, new Steps());
         this.descriptions = new Descriptions(mirror, source, assessor, receipts, tails::sourceEnds, kept::latest);
     }
 

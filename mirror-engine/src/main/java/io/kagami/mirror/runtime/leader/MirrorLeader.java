@@ -1,9 +1,5 @@
 package io.kagami.mirror.runtime.leader;
 
-import io.kagami.mirror.ports.LocalCluster;
-import io.kagami.mirror.ports.LocalPartitions;
-import io.kagami.mirror.ports.KeptRange;
-import io.kagami.protocol.status.KeptItem;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.log.core.Removal;
@@ -36,10 +32,13 @@ import io.kagami.mirror.peer.LeaderCalls;
 import io.kagami.mirror.peer.LeaderCalls.Scan;
 import io.kagami.mirror.peer.LeaderEvents;
 import io.kagami.mirror.ports.ClientWrite;
+import io.kagami.mirror.ports.KeptRange;
 import io.kagami.mirror.ports.Leadership;
+import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalCluster.TopicDelta;
+import io.kagami.mirror.ports.LocalPartitions;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.BatchProbe;
 import io.kagami.mirror.source.SourceCluster;
@@ -54,6 +53,7 @@ import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.status.StopReport;
 import io.kagami.mirror.status.TruncationPreview;
 import io.kagami.protocol.platform.Tasks;
+import io.kagami.protocol.status.KeptItem;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -73,7 +73,7 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** The entry point of this package: runs the partitions that this broker leads for one mirror, and serves requests about them. Used on the mirror's loop only. */
 public final class MirrorLeader implements LeaderCalls {
-private static final int KEPT_LOGS_AT_ONCE = 16;
+    private static final int KEPT_LOGS_AT_ONCE = 16;
 
     private static final long RELOAD_AFTER_MS = 1000;
     private static final long LOAD_RETRY_MS = 500;
@@ -449,10 +449,13 @@ private static final int KEPT_LOGS_AT_ONCE = 16;
         return mirror.flow().each(partitions, KEPT_LOGS_AT_ONCE, id -> {
             LocalPartitions.Position log = mirror.local()
                     .position(id)
-                    .orElseThrow(() -> new LocalCluster.Refused(Errors.NOT_LEADER_OR_FOLLOWER.code(), "the log of " + id + " is offline, or its leader is changing"));
+                    .orElseThrow(() -> new LocalCluster.Refused(
+                            Errors.NOT_LEADER_OR_FOLLOWER.code(),
+                            "the log of " + id + " is offline, or its leader is changing"));
             return mirror.local()
                     .salvage(id, KeptRange.Purpose.of(cause), log.startOffset(), log.endOffset())
-                    .thenApply(kept -> new KeptLog(id.partition(), log.endOffset(), log.leaderEpoch(), kept.orElse(null)));
+                    .thenApply(
+                            kept -> new KeptLog(id.partition(), log.endOffset(), log.leaderEpoch(), kept.orElse(null)));
         });
     }
 

@@ -1,7 +1,5 @@
 package io.kagami.mirror.sync.configs;
 
-import io.kagami.mirror.ports.LocalCluster.TopicDelta;
-import java.util.function.Supplier;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -10,6 +8,7 @@ import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.meters.MirrorMeters;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalCluster.TopicDelta;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceConfigs;
 import io.kagami.mirror.source.SourceConfigs.Problem;
@@ -43,6 +42,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -102,15 +102,15 @@ public final class ConfigSync {
     private boolean coordinating;
 
     private final Supplier<List<TopicDelta>> deltas;
-private final HoldReview review;
+    private final HoldReview review;
     private final HarmlessChanges harmless;
 
     public ConfigSync(MirrorContext mirror, SourceCluster source, PartitionLeaders leaders) {
         this.review = new HoldReview(mirror, source, leaders);
         this.harmless = new HarmlessChanges(mirror, source, leaders);
         this.mirror = mirror;
-this.deltas = mirror.cluster().topicDeltas(mirror.name());
-this.configs = new SourceConfigs(mirror, source);
+        this.deltas = mirror.cluster().topicDeltas(mirror.name());
+        this.configs = new SourceConfigs(mirror, source);
         this.timer = new SyncTimer(
                 mirror, MirrorMeters.CONFIGS, () -> mirror.options().refreshIntervalMs(), this::round);
     }
@@ -311,7 +311,7 @@ this.configs = new SourceConfigs(mirror, source);
 
     /** The topic keeps what the source deletes until an operator accepts, even if the source reverts its change. */
     public void holdStart(String topic) {
-forgetReplaced();
+        forgetReplaced();
         if (!isStartHeld(topic)) {
             heldStarts.add(topic);
             timer.now();
@@ -345,7 +345,9 @@ forgetReplaced();
     /** A name can pass to another topic between two rounds, which must inherit no hold and no config. */
     private void forgetReplaced() {
         for (TopicDelta delta : deltas.get()) {
-            if (delta.before() != null && (delta.after() == null || !delta.after().topicId().equals(delta.before().topicId()))) {
+            if (delta.before() != null
+                    && (delta.after() == null
+                            || !delta.after().topicId().equals(delta.before().topicId()))) {
                 heldStarts.remove(delta.name());
                 accepted.remove(delta.name());
                 restored.remove(delta.name());

@@ -170,7 +170,7 @@ public final class CoveredOffsets {
     private Map<Uuid, StopChoice> choices(
             List<LocalTopic> topics, StatusSnapshot statuses, boolean latest, ToLongFunction<String> syncAgeMs) {
         if (store.rounds().isEmpty()) {
-            return Map.of();
+            return new HashMap<>();
         }
         List<TopicProgress> progress = coverage.progress(statuses);
         Map<Uuid, List<Progress>> byTopic =
@@ -186,10 +186,12 @@ public final class CoveredOffsets {
         for (LocalTopic topic : topics) {
             Uuid id = topic.topicId();
             boolean goesBack = !latest
-                    && !groups(topic, (key, last) -> store.history(key)
-                                    .filter(history ->
-                                            history.nearest(round.id()).offset() < last.sourceOffset())
-                                    .isPresent())
+                    && !groups(
+                                    topic,
+                                    (key, last) -> store.history(key)
+                                            .filter(history ->
+                                                    history.nearest(round.id()).offset() < last.sourceOffset())
+                                            .isPresent())
                             .isEmpty();
             long ageMs = syncAgeMs.applyAsLong(topic.name());
             List<Progress> partitions = byTopic.getOrDefault(id, List.of());
@@ -246,8 +248,9 @@ public final class CoveredOffsets {
                 Optional<StopChoice> choice = Optional.ofNullable(choices.get(topic.topicId()));
                 choice.filter(StopChoice::goesBack).ifPresent(back -> agesMs.put(topic.name(), ageMs(back)));
                 Map<Integer, Long> starts = new HashMap<>();
-                statuses.of(topic.name()).forEach(part -> part.log()
-                        .ifPresent(log -> starts.put(part.id().partition(), log.startOffset())));
+                statuses.of(topic.name())
+                        .forEach(part ->
+                                part.log().ifPresent(log -> starts.put(part.id().partition(), log.startOffset())));
                 uncovered.addAll(groups(
                         topic,
                         (key, last) -> isUncovered(

@@ -1,8 +1,7 @@
 package io.kagami.mirror.undo.coordinator;
 
-import io.kagami.mirror.ports.TopicCopy;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.TopicCopy;
 import io.kagami.mirror.push.coordinator.UndoTarget;
 import io.kagami.mirror.source.SourceUse;
 import io.kagami.mirror.status.TargetLog;

@@ -1,6 +1,5 @@
 package io.kagami.mirror.undo.coordinator;
 
-import java.util.stream.Collectors;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -16,6 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -34,7 +34,7 @@ record GroupRewind(UndoContext context, LocalTopic topic, OffsetTargets targets)
                         .map(group -> {
                             Standing standing = standings.getOrDefault(group, Standing.NONE);
                             return new Move(group, standing, targets.changes(group, byPartition(standing)));
-})
+                        })
                         .filter(move -> !move.changes().isEmpty())
                         .toList());
     }
@@ -54,7 +54,6 @@ record GroupRewind(UndoContext context, LocalTopic topic, OffsetTargets targets)
         standing.offsets().forEach((at, position) -> offsets.put(at.partition(), position));
         return offsets;
     }
-
 
     /** It can be repeated, and fails if a group has committed meanwhile. */
     CompletableFuture<Void> run(List<PartitionStatus> statuses) {

@@ -42,10 +42,10 @@ record PastState(MirrorContext mirror, BackupPoints.Point point, Optional<PastCu
     }
 
     Uuid topicId(String name) {
-return topic(name).topicId();
-}
+        return topic(name).topicId();
+    }
 
-int partitions(String name) {
+    int partitions(String name) {
         return topic(name).logs().size();
     }
 

@@ -20,14 +20,22 @@ final class PredecessorRows {
                 .uuid(row.sourceTopicId())
                 .int64(row.index())
                 .unsigned(row.leaderEpoch())
-                .list(new TreeMap<>(row.overrides()).entrySet(), each -> out.text(each.getKey()).text(each.getValue()))
+                .list(
+                        new TreeMap<>(row.overrides()).entrySet(),
+                        each -> out.text(each.getKey()).text(each.getValue()))
                 .list(row.endOffsets(), out::varlong)
-                .list(row.offsets().entrySet(), group -> out.text(group.getKey())
-                        .list(group.getValue().entrySet(), each -> out.unsigned(each.getKey()).offset(each.getValue())))
+                .list(
+                        row.offsets().entrySet(),
+                        group -> out.text(group.getKey())
+                                .list(
+                                        group.getValue().entrySet(),
+                                        each -> out.unsigned(each.getKey()).offset(each.getValue())))
                 .text(row.stage().name())
-                .list(row.displaced(), each -> out.uuid(each.sourceTopicId())
-                        .unsigned(each.partition())
-                        .text(each.range().toString())));
+                .list(
+                        row.displaced(),
+                        each -> out.uuid(each.sourceTopicId())
+                                .unsigned(each.partition())
+                                .text(each.range().toString())));
     }
 
     static Predecessor read(ByteBuffer in) {
@@ -39,12 +47,17 @@ final class PredecessorRows {
                 ByteUtils.readUnsignedVarint(in),
                 readMap(in, RowCodec::readText, RowCodec::readText),
                 RowCodec.readList(in, ByteUtils::readVarlong),
-                readMap(in, RowCodec::readText, group -> readMap(group, ByteUtils::readUnsignedVarint, RowCodec::readOffset)),
+                readMap(
+                        in,
+                        RowCodec::readText,
+                        group -> readMap(group, ByteUtils::readUnsignedVarint, RowCodec::readOffset)),
                 Predecessor.Stage.valueOf(RowCodec.readText(in)),
-                RowCodec.readList(in, each -> new Displaced(
-                        RowCodec.readUuid(each),
-                        ByteUtils.readUnsignedVarint(each),
-                        KeptId.parse(RowCodec.readText(each)).orElseThrow())));
+                RowCodec.readList(
+                        in,
+                        each -> new Displaced(
+                                RowCodec.readUuid(each),
+                                ByteUtils.readUnsignedVarint(each),
+                                KeptId.parse(RowCodec.readText(each)).orElseThrow())));
     }
 
     private static <K, V> Map<K, V> readMap(ByteBuffer in, Function<ByteBuffer, K> key, Function<ByteBuffer, V> value) {

@@ -49,9 +49,17 @@ public final class Predecessors {
     /** Those that are no topic of this cluster now, the latest first. */
     public List<Predecessor> replaced() {
         return all().stream()
-                .filter(row -> mirror.cluster().topicWithId(row.topicId()).isEmpty())
+                .filter(this::isReplaced)
                 .sorted(Comparator.comparingLong(Predecessor::index).reversed())
                 .toList();
+    }
+
+    public boolean hasReplaced(String name) {
+        return rows.all().values().stream().anyMatch(row -> row.name().equals(name) && isReplaced(row));
+    }
+
+    private boolean isReplaced(Predecessor row) {
+        return mirror.cluster().topicWithId(row.topicId()).isEmpty();
     }
 
     List<Predecessor> replaced(String name) {
@@ -100,6 +108,6 @@ public final class Predecessors {
     /** It leaves the ranges. */
     public CompletableFuture<Void> remove(Uuid topicId) {
         return load().thenCompose(
-                loaded -> rows.remove(get(topicId).isEmpty() ? List.of() : List.of(topicId.toString())));
+                        loaded -> rows.remove(get(topicId).isEmpty() ? List.of() : List.of(topicId.toString())));
     }
 }

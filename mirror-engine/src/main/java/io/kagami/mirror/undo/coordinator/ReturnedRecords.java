@@ -1,6 +1,5 @@
 package io.kagami.mirror.undo.coordinator;
 
-import java.util.stream.IntStream;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -14,6 +13,7 @@ import io.kagami.protocol.status.KeptId;
 import io.kagami.protocol.status.KeptItem.Cause;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,8 +29,9 @@ record ReturnedRecords(MirrorContext mirror, String topic, UndoPlan plan) {
                 .thenCompose(acknowledged -> mirror.flow().each(plan.files(), AT_ONCE, this::remove))
                 .thenCompose(removed -> mirror.flow()
                         .each(
-                                IntStream.range(0, plan.mirroredEnds().size()).boxed()
-.flatMap(partition -> mirror
+                                IntStream.range(0, plan.mirroredEnds().size())
+                                        .boxed()
+                                        .flatMap(partition -> mirror
                                                 .saved()
                                                 .keptOf(new MirrorPartition(
                                                         mirror.name(), topic, plan.topicId(), partition))
@@ -60,22 +61,24 @@ record ReturnedRecords(MirrorContext mirror, String topic, UndoPlan plan) {
         if (plan.hasPoint()) {
             return settleByPoint(range, plan.rewrites().get(partition).rewind());
         }
-        return range.cause() == Cause.RECREATED && range.toOffset() <= plan.mirroredEnds().get(partition)
+        return range.cause() == Cause.RECREATED
+                        && range.toOffset() <= plan.mirroredEnds().get(partition)
                 ? mirror.saved().end(range.id())
                 : completedFuture(null);
     }
 
     /** Records from after the point are among those that the undo has removed, so no later undo may return them. */
     private CompletionStage<Void> settleByPoint(KeptRange range, LogRewrite.Rewind point) {
-if ( range.begunAtMs() > point.beganAtMs() || range.toOffset() <= point.startOffset()) {
+        if (range.begunAtMs() > point.beganAtMs() || range.toOffset() <= point.startOffset()) {
             return completedFuture(null);
         }
         long returnedEnd = point.topicId().equals(plan.topicId()) && point.startOffset() <= range.fromOffset()
                 ? Math.min(range.toOffset(), point.endOffset())
                 : 0;
-        return mirror.saved().relabel(range.id(), Cause.UNDONE)
+        return mirror.saved()
+                .relabel(range.id(), Cause.UNDONE)
                 .thenCompose(relabeled -> returnedEnd <= range.fromOffset()
                         ? completedFuture(null)
                         : mirror.saved().end(new KeptId(range.name(), range.fromOffset(), returnedEnd)));
-}
+    }
 }

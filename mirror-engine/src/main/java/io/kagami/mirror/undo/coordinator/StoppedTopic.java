@@ -1,8 +1,5 @@
 package io.kagami.mirror.undo.coordinator;
 
-import io.kagami.mirror.status.PartitionStatus;
-import io.kagami.mirror.undo.core.OffsetTargets;
-import io.kagami.mirror.undo.core.Predecessor.Displaced;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.loop.Halt;
@@ -13,7 +10,10 @@ import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.push.coordinator.UndoTarget;
 import io.kagami.mirror.push.core.KeyPlacement;
 import io.kagami.mirror.push.core.SavedTarget;
+import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.TargetLog;
+import io.kagami.mirror.undo.core.OffsetTargets;
+import io.kagami.mirror.undo.core.Predecessor.Displaced;
 import io.kagami.mirror.undo.core.UndoPlan;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.status.StatusCode;
@@ -67,16 +67,22 @@ record StoppedTopic(UndoContext context, LocalTopic topic) {
                 .thenCompose(altered -> positions())
                 .thenCompose(ends -> context.retry(() -> context.statuses(topic).thenCompose(statuses -> {
                     List<Long> starts = TopicReview.startsOf(statuses);
-                    return restoreKeptOffsets(statuses, starts, ends).thenCompose(restored -> new GroupRewind(
-                                    context, topic, TopicReview.offsetTargets(topic.name(), plan(), starts, ends, own, past))
-                            .run(statuses));
+                    return restoreKeptOffsets(statuses, starts, ends)
+                            .thenCompose(restored -> new GroupRewind(
+                                            context,
+                                            topic,
+                                            TopicReview.offsetTargets(topic.name(), plan(), starts, ends, own, past))
+                                    .run(statuses));
                 })));
     }
 
-    private CompletableFuture<Void> restoreKeptOffsets(List<PartitionStatus> statuses, List<Long> starts, List<Long> ends) {
+    private CompletableFuture<Void> restoreKeptOffsets(
+            List<PartitionStatus> statuses, List<Long> starts, List<Long> ends) {
         return context.predecessors()
                 .reinstated(topic)
-                .map(row -> new GroupRewind(context, topic, new OffsetTargets(starts, ends, row.offsets(), Map.of(), false)).run(statuses))
+                .map(row -> new GroupRewind(
+                                context, topic, new OffsetTargets(starts, ends, row.offsets(), Map.of(), false))
+                        .run(statuses))
                 .orElse(completedFuture(null));
     }
 
@@ -128,18 +134,26 @@ record StoppedTopic(UndoContext context, LocalTopic topic) {
                 .flatMap(row -> row.displaced().stream())
                 .filter(each -> !plan().hasPoint()
                         && each.sourceTopicId().equals(appended.topic().id())
-                        && each.range().toOffset() <= appended.logs().get(each.partition()).endOffset())
+                        && each.range().toOffset()
+                                <= appended.logs().get(each.partition()).endOffset())
                 .toList();
         return ranges.isEmpty()
                 ? completedFuture(null)
-                : context.retry(() -> context.target().read(context.mirror().copyOf(topic))
-                        .thenCompose(now -> context.flow().each(
-                                ranges.stream()
-                                        .filter(each -> each.sourceTopicId().equals(now.topic().id())
-                                                && each.range().fromOffset() >= now.logs().get(each.partition()).startOffset())
-                                        .toList(),
-                                UndoContext.TOPICS_AT_ONCE,
-                                each -> context.mirror().saved().endIfWhole(each.range())))
+                : context.retry(() -> context.target()
+                        .read(context.mirror().copyOf(topic))
+                        .thenCompose(now -> context.flow()
+                                .each(
+                                        ranges.stream()
+                                                .filter(each -> each.sourceTopicId()
+                                                                .equals(now.topic()
+                                                                        .id())
+                                                        && each.range().fromOffset()
+                                                                >= now.logs()
+                                                                        .get(each.partition())
+                                                                        .startOffset())
+                                                .toList(),
+                                        UndoContext.TOPICS_AT_ONCE,
+                                        each -> context.mirror().saved().endIfWhole(each.range())))
                         .thenAccept(ended -> {}));
     }
 

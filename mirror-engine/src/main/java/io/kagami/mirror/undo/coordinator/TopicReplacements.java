@@ -1,6 +1,5 @@
 package io.kagami.mirror.undo.coordinator;
 
-import java.util.ArrayList;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -23,8 +22,10 @@ import io.kagami.mirror.undo.core.Predecessor;
 import io.kagami.mirror.undo.core.Predecessor.Displaced;
 import io.kagami.mirror.undo.core.Predecessor.Stage;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.status.KeptItem.Cause;
 import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -55,11 +56,13 @@ public final class TopicReplacements implements Recreations {
 
     private static final int TOPICS_AT_ONCE = 16;
 
+    private static final int ACCIDENT_TOPICS_MIN = 5;
+
     /** The work of other features on which a replacement builds. */
     public interface Steps {
         boolean isInUndo(String topic);
 
-        /** Takes a topic that is about to be deleted out of the consistent cut and the covered offsets. */
+        /** Takes a topic that is about to return out of the consistent cut and the covered offsets. */
         CompletableFuture<Void> forget(LocalTopic topic);
 
         CompletableFuture<List<TopicResult>> startAnew(String topic);
@@ -85,6 +88,11 @@ public final class TopicReplacements implements Recreations {
 
     /** The topics that an undo or its preview is looking at, once for each. */
     private final List<String> held = new ArrayList<>();
+
+    /** Whether the source has lost so many topics that a failover should still find the old ones. */
+    private boolean accident;
+
+    private long begun;
 
     /** Whether a hold has delayed a replacement. */
     private boolean delayed;
@@ -125,10 +133,17 @@ public final class TopicReplacements implements Recreations {
         return running.getOrDefault(topic, completedFuture(null));
     }
 
+    /** Completes when the present replacements have ended, with the number of all that have begun. */
+    public CompletableFuture<Long> settled() {
+        long before = begun;
+        return Tasks.all(List.copyOf(running.values())).thenApply(ended -> before);
+    }
+
     private CompletableFuture<?> exclusively(String topic, Supplier<CompletableFuture<?>> work) {
         CompletableFuture<Void> previous = settled(topic);
         CompletableFuture<Void> ended = new CompletableFuture<>();
         running.put(topic, ended);
+        begun++;
         return previous.thenCompose(free -> turns.run(() -> rows.load().thenCompose(loaded -> work.get())))
                 .whenComplete((done, failure) -> {
                     running.remove(topic, ended);
@@ -138,24 +153,32 @@ public final class TopicReplacements implements Recreations {
 
     private void inBackground(String topic, Supplier<CompletableFuture<?>> work) {
         if (!isReplacing(topic)) {
-            mirror.whenDone(exclusively(topic, work), done -> {}, failure -> LOG.atWarn()
-                    .addKeyValue("mirror", mirror.name())
-                    .addKeyValue("topic", topic)
-                    .addKeyValue("reason", Texts.reason(failure))
-                    .log("A topic that the source has recreated is not mirrored yet; retrying at the next metadata refresh"));
+            mirror.whenDone(
+                    exclusively(topic, work),
+                    done -> {},
+                    failure -> LOG.atWarn()
+                            .addKeyValue("mirror", mirror.name())
+                            .addKeyValue("topic", topic)
+                            .addKeyValue("reason", Texts.reason(failure))
+                            .log(
+                                    "A topic that the source has recreated is not mirrored yet; retrying at the next metadata refresh"));
         }
     }
 
     @Override
     public void onRecreated(String name) {
-delayed |= held.contains(name);
-        mirror.cluster().topic(name).filter(this::isReplaceable).ifPresent(topic -> inBackground(name, () -> replace(topic)));
+        delayed |= held.contains(name);
+        mirror.cluster()
+                .topic(name)
+                .filter(topic -> !isInUndo(name) && isReplaceable(topic))
+                .ifPresent(topic -> inBackground(name, () -> replace(topic)));
     }
 
     /** Any other copy stays until an operator decides. A copy-back's records are partly in the range of its handover. */
     private boolean isReplaceable(LocalTopic topic) {
         TopicRole role = topic.role();
         return mirror.cluster().supports(Feature.FORMAT_11)
+                && !accident
                 && mirror.config().salvage()
                 && !mirror.isFrozen()
                 && !mirror.isBuffer()
@@ -165,7 +188,6 @@ delayed |= held.contains(name);
                 && !role.isPushed()
                 && !role.isRestoring()
                 && !isCopyingBack(topic)
-                && !isInUndo(topic.name())
                 && mirror.cluster().operations().of(mirror.name()).stream()
                         .noneMatch(operation -> operation.startsPushOf(topic.name()));
     }
@@ -180,11 +202,10 @@ delayed |= held.contains(name);
                 .thenCompose(logs -> flow.retry(RETRY_MS, () -> mirror.groups().standings(Set.of(topic.name())))
                         .thenApply(groups -> describe(topic, logs, groups)))
                 .thenCompose(row -> requireLost(topic).thenCompose(lost -> rows.put(worthKeeping(row))))
-                .thenCompose(stored -> steps.forget(topic))
-                .thenCompose(forgotten -> {
+                .thenCompose(stored -> {
                     requireReplaceable(topic);
                     replacedAtMs.put(topic.sourceTopicId(), mirror.executor().elapsedMs());
-                    return flow.on(mirror.cluster().deleteMirrorTopic(mirror.name(), term, topic));
+                    return delete(topic);
                 })
                 .thenCompose(deleted -> {
                     LOG.atInfo()
@@ -208,9 +229,11 @@ delayed |= held.contains(name);
         return leaders.statuses(names).thenCombine(source.identity().confirm(names), (statuses, doubts) -> {
             List<PartitionStatus> parts = statuses.of(topic.name());
             if (parts.size() < topic.partitions()
-                    || parts.stream().anyMatch(part -> SourceLoss.of(part.state()).isEmpty())) {
+                    || parts.stream()
+                            .anyMatch(part -> SourceLoss.of(part.state()).isEmpty())) {
                 throw new Refused(Errors.LEADER_NOT_AVAILABLE.code(), "a partition's leader has not stopped copying");
-            } else if (!doubts.containsKey(topic.name()) || !doubts.get(topic.name()).gone()) {
+            } else if (!doubts.containsKey(topic.name())
+                    || !doubts.get(topic.name()).gone()) {
                 throw new Refused(Errors.INCONSISTENT_TOPIC_ID.code(), "the source has not confirmed the recreation");
             }
             return null;
@@ -266,19 +289,26 @@ delayed |= held.contains(name);
                 }
             }
             return flow.each(
-                    rows.replaced(name).stream().filter(row -> row.stage() != Stage.REPLACED).toList(),
+                    rows.replaced(name).stream()
+                            .filter(row -> row.stage() != Stage.REPLACED)
+                            .toList(),
                     1,
                     row -> rows.put(row.with(Stage.REPLACED)));
         });
     }
 
-    /** Finishes what a failure or an earlier coordinator has left. */
+    /** It also finishes what a failure or an earlier coordinator has left. */
     @Override
-    public void onRefreshed() {
-        mirror.whenDone(rows.load(), loaded -> rows.all().forEach(this::tend), failure -> LOG.atInfo()
-                .addKeyValue("mirror", mirror.name())
-                .addKeyValue("reason", Texts.reason(failure))
-                .log("Cannot load the predecessors of recreated topics; retrying at the next metadata refresh"));
+    public void onRefreshed(long lost, int topics) {
+        accident = lost >= ACCIDENT_TOPICS_MIN && 2 * lost >= topics;
+        mirror.whenDone(
+                rows.load(),
+                loaded -> rows.all().forEach(this::tend),
+                failure -> LOG.atInfo()
+                        .addKeyValue("mirror", mirror.name())
+                        .addKeyValue("reason", Texts.reason(failure))
+                        .log(
+                                "Cannot load the predecessors of recreated topics; retrying at the next metadata refresh"));
     }
 
     private void tend(Predecessor row) {
@@ -294,37 +324,44 @@ delayed |= held.contains(name);
 
     /** Gives the predecessor its name again, with empty logs. The source may yet lose the later topic, so its copy is kept. */
     CompletableFuture<?> reinstate(Predecessor row) {
-        return exclusively(row.name(), () -> flow.retry(RETRY_MS, () -> {
-            Optional<LocalTopic> later = mirror.cluster().topic(row.name());
-            if (later.filter(topic -> topic.topicId().equals(row.topicId())).isPresent()) {
-                return completedFuture(null);
-            }
-            return later.map(this::displace)
-                    .orElse(completedFuture(List.of()))
-                    .thenCompose(ranges -> rows.put(rows.get(row.topicId())
-                            .orElseThrow(() -> new Halt(StatusCode.SUPERSEDED.of()))
-                            .with(Stage.REINSTATED, ranges)))
-                    .thenCompose(stored -> later.isEmpty() ? completedFuture(null) : delete(later.get()))
-                    .thenCompose(deleted -> flow.on(mirror.cluster()
-                            .reinstateMirrorTopic(rows.copyOf(row).topic(), row.leaderEpoch(), row.overrides())))
-                    .thenAccept(created -> {});
-        }));
+        return exclusively(
+                row.name(),
+                () -> flow.retry(RETRY_MS, () -> {
+                    Optional<LocalTopic> later = mirror.cluster().topic(row.name());
+                    if (later.filter(topic -> topic.topicId().equals(row.topicId()))
+                            .isPresent()) {
+                        return completedFuture(null);
+                    }
+                    return later.map(this::displace)
+                            .orElse(completedFuture(List.of()))
+                            .thenCompose(ranges -> rows.put(rows.get(row.topicId())
+                                    .orElseThrow(() -> new Halt(StatusCode.SUPERSEDED.of()))
+                                    .with(Stage.REINSTATED, ranges)))
+                            .thenCompose(stored -> later.isEmpty() ? completedFuture(null) : delete(later.get()))
+                            .thenCompose(
+                                    deleted -> steps.forget(rows.copyOf(row).topic()))
+                            .thenCompose(forgotten -> flow.on(mirror.cluster()
+                                    .reinstateMirrorTopic(
+                                            rows.copyOf(row).topic(), row.leaderEpoch(), row.overrides())))
+                            .thenAccept(created -> {});
+                }));
     }
 
     private CompletableFuture<List<Displaced>> displace(LocalTopic topic) {
         if (!topic.role().isMirroredBy(mirror.name())) {
             throw new Halt(StatusCode.SUPERSEDED.of());
         }
-        return keep(topic, Cause.UNDONE).thenApply(logs -> logs.stream()
-                .filter(log -> log.kept() != null)
-                .flatMap(log -> log.kept().keptId().stream()
-                        .map(range -> new Displaced(topic.sourceTopicId(), log.partition(), range)))
-                .toList());
+        return keep(topic, Cause.UNDONE)
+                .thenApply(logs -> logs.stream()
+                        .filter(log -> log.kept() != null)
+                        .flatMap(log -> log.kept().keptId().stream()
+                                .map(range -> new Displaced(topic.sourceTopicId(), log.partition(), range)))
+                        .toList());
     }
 
+    /** The consistent cut drops the topic by itself, and goes on for the others. */
     private CompletableFuture<?> delete(LocalTopic topic) {
-        return steps.forget(topic)
-                .thenCompose(forgotten -> flow.on(mirror.cluster().deleteMirrorTopic(mirror.name(), term, topic)));
+        return flow.on(mirror.cluster().deleteMirrorTopic(mirror.name(), term, topic));
     }
 
     /** An undo that is given up cannot restore a topic that the source lacks. Once that is mirrored again, it is replaced like any other. */
@@ -336,7 +373,7 @@ delayed |= held.contains(name);
         return held.contains(topic) || steps.isInUndo(topic);
     }
 
-    /** Begins no replacement of the topics until the returned action has run. */
+    /** Begins no replacement of the topics until the returned action has run. One that has begun continues. */
     Runnable hold(List<String> topics) {
         held.addAll(topics);
         return () -> {
@@ -347,5 +384,4 @@ delayed |= held.contains(name);
             }
         };
     }
-
 }

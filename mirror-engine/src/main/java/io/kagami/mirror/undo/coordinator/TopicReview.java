@@ -1,8 +1,5 @@
 package io.kagami.mirror.undo.coordinator;
 
-import java.util.function.Predicate;
-import io.kagami.mirror.ports.TopicCopy;
-import io.kagami.mirror.undo.core.Predecessor;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.SourceLoss;
@@ -11,6 +8,7 @@ import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.ports.TopicCopy;
 import io.kagami.mirror.push.coordinator.UndoTarget;
 import io.kagami.mirror.push.core.SavedTarget;
 import io.kagami.mirror.status.PartitionStatus;
@@ -25,6 +23,7 @@ import io.kagami.mirror.undo.core.LogRewrite.Prefix;
 import io.kagami.mirror.undo.core.LogRewrite.SavedFile;
 import io.kagami.mirror.undo.core.Mistake;
 import io.kagami.mirror.undo.core.OffsetTargets;
+import io.kagami.mirror.undo.core.Predecessor;
 import io.kagami.mirror.undo.core.UndoPlan;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.ledger.Salvaged;
@@ -36,6 +35,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -43,7 +43,7 @@ import java.util.stream.Stream;
  * What the undo of one mirrored topic would do, from one look at both clusters. It changes nothing. Its methods throw a {@link Halt} for what no
  * waiting removes. Used on the mirror's loop only.
  *
-  * @param earlier present if the copy is a predecessor, whose records are all in kept ranges
+ * @param earlier present if the copy is a predecessor, whose records are all in kept ranges
  * @param statuses none for a predecessor
  * @param deletions the topic's unacknowledged ones
  * @param past empty unless the topic returns to a point
@@ -51,8 +51,8 @@ import java.util.stream.Stream;
  */
 record TopicReview(
         UndoContext context,
-TopicCopy copy,
-Optional<Predecessor> earlier,
+        TopicCopy copy,
+        Optional<Predecessor> earlier,
         UndoTarget.State source,
         List<PartitionStatus> statuses,
         List<LedgerEntry> deletions,
@@ -84,16 +84,18 @@ Optional<Predecessor> earlier,
     }
 
     static List<Long> startsOf(List<PartitionStatus> statuses) {
-        return statuses.stream().map(status -> status.log().orElseThrow().startOffset()).toList();
+        return statuses.stream()
+                .map(status -> status.log().orElseThrow().startOffset())
+                .toList();
     }
 
     /** @param all deletions of any topics */
     TopicReview with(List<LedgerEntry> all) {
         return new TopicReview(
                 context,
-copy,
-earlier,
-source,
+                copy,
+                earlier,
+                source,
                 statuses,
                 all.stream()
                         .filter(entry -> entry.topicId().equals(topic().topicId()))
@@ -107,7 +109,9 @@ source,
     }
 
     private boolean isMirroredTopic() {
-return earlier.isEmpty() && source.topic().exists() && source.topic().id().equals(topic().sourceTopicId());
+        return earlier.isEmpty()
+                && source.topic().exists()
+                && source.topic().id().equals(topic().sourceTopicId());
     }
 
     /** The partitions that both clusters have. */
@@ -148,15 +152,20 @@ return earlier.isEmpty() && source.topic().exists() && source.topic().id().equal
         List<Long> starts = starts();
         List<MirrorPartition> ids = mirror().partitionsOf(topic());
         boolean wanted = (named && isMirroredTopic() && !hasHeldConfig())
-                || ids.stream().anyMatch(id -> purged(id).anyMatch(piece -> piece.unread() && piece.file().startOffset() < starts.get(id.partition())));
+                || ids.stream()
+                        .anyMatch(id -> purged(id)
+                                .anyMatch(piece ->
+                                        piece.unread() && piece.file().startOffset() < starts.get(id.partition())));
         Map<Integer, Prefix> prefixes = new TreeMap<>();
         for (MirrorPartition id : ids) {
             long start = starts.get(id.partition());
-            List<Piece> pieces = Stream.concat(ranges(id, Cause.RECREATED::equals), wanted ? purged(id) : Stream.empty())
+            List<Piece> pieces = Stream.concat(
+                            ranges(id, Cause.RECREATED::equals), wanted ? purged(id) : Stream.empty())
                     .filter(piece -> piece.file().startOffset() < start)
                     .toList();
             Prefix.of(pieces, start)
-                    .or(() -> Optional.of(new Prefix(List.of(), start)).filter(empty -> earlier.isPresent() && start > 0))
+                    .or(() ->
+                            Optional.of(new Prefix(List.of(), start)).filter(empty -> earlier.isPresent() && start > 0))
                     .ifPresent(prefix -> prefixes.put(id.partition(), prefix));
         }
         return prefixes;
@@ -173,7 +182,7 @@ return earlier.isEmpty() && source.topic().exists() && source.topic().id().equal
 
     /** A file counts until it has been imported. */
     private Stream<Piece> purged(MirrorPartition id) {
-Stream<Piece> files = deletions.stream()
+        Stream<Piece> files = deletions.stream()
                 .filter(entry -> entry.partition() == id.partition()
                         && entry.salvaged() != null
                         && entry.salvaged().keptId().isEmpty())
@@ -183,9 +192,9 @@ Stream<Piece> files = deletions.stream()
                         entry.lastOffset() + 1,
                         true));
         return Stream.concat(ranges(id, Cause::isPurge), files);
-}
+    }
 
-UndoPlan plan(long toTimeMs) {
+    UndoPlan plan(long toTimeMs) {
         Map<Integer, LogRewrite> rewrites = new TreeMap<>();
         Map<Integer, Prefix> prefixes = prefixes();
         for (int partition = 0; partition < topic().partitions(); partition++) {
@@ -207,9 +216,10 @@ UndoPlan plan(long toTimeMs) {
     }
 
     private List<Long> ends() {
-        return earlier.map(Predecessor::endOffsets).orElseGet(() -> statuses.stream()
-.map(status -> status.log().orElseThrow().endOffset())
-.toList());
+        return earlier.map(Predecessor::endOffsets)
+                .orElseGet(() -> statuses.stream()
+                        .map(status -> status.log().orElseThrow().endOffset())
+                        .toList());
     }
 
     /** Throws if the undo would lose records, or cannot work. */
@@ -244,7 +254,8 @@ UndoPlan plan(long toTimeMs) {
     /** Why the topic cannot be stopped yet. */
     Optional<String> obstacle() {
         if (earlier.isPresent()) {
-            return mirror().cluster().topic(topic().name())
+            return mirror().cluster()
+                    .topic(topic().name())
                     .filter(context.replacements()::isCopyingBack)
                     .map(later -> "the records of its last undo or handover are still being mirrored back");
         }
@@ -304,14 +315,14 @@ UndoPlan plan(long toTimeMs) {
     static OffsetTargets offsetTargets(
             String topic,
             UndoPlan plan,
-List<Long> logStarts,
+            List<Long> logStarts,
             List<Long> ends,
             List<LedgerEntry> deletions,
             Optional<PastState> past) {
         List<Long> starts = new ArrayList<>();
         List<Long> lasts = new ArrayList<>();
         for (int partition = 0; partition < logStarts.size(); partition++) {
-LogRewrite rewrite = plan.rewrites().getOrDefault(partition, LogRewrite.ROLLBACK);
+            LogRewrite rewrite = plan.rewrites().getOrDefault(partition, LogRewrite.ROLLBACK);
             long start = logStarts.get(partition);
             starts.add(
                     rewrite.rewind() != null

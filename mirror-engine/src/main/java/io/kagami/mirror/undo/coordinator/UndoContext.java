@@ -1,11 +1,5 @@
 package io.kagami.mirror.undo.coordinator;
 
-import java.util.stream.Stream;
-import java.util.TreeSet;
-import java.util.TreeMap;
-import java.util.LinkedHashMap;
-import io.kagami.mirror.ports.MirrorPartition;
-import io.kagami.mirror.ports.TopicCopy;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.failover.tail.TailAppender;
@@ -14,6 +8,8 @@ import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.operation.StoredRows;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.ports.TopicCopy;
 import io.kagami.mirror.push.coordinator.Pushes;
 import io.kagami.mirror.push.coordinator.UndoTarget;
 import io.kagami.mirror.push.core.KeyPlacement;
@@ -26,14 +22,18 @@ import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.status.MirrorOperation;
 import io.kagami.protocol.status.StatusCode;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -48,9 +48,9 @@ record UndoContext(
         TailAppender appender,
         StoredRows<UndoPlan> plans,
         StoredUnits units,
-Predecessors predecessors,
-TopicReplacements replacements,
-Function<OperationRequest, CompletionStage<MirrorOperation>> submit) {
+        Predecessors predecessors,
+        TopicReplacements replacements,
+        Function<OperationRequest, CompletionStage<MirrorOperation>> submit) {
     /** How long a step is repeated. It covers an election on either cluster. */
     private static final long RETRY_MS = 20_000;
 
@@ -59,7 +59,18 @@ Function<OperationRequest, CompletionStage<MirrorOperation>> submit) {
     /** For an undo that has these credentials of its own, or none. */
     UndoContext with(Map<String, String> credentials) {
         return new UndoContext(
-                mirror, source, leaders, syncs, pushes, target.with(credentials), appender, plans, units, predecessors, replacements, submit);
+                mirror,
+                source,
+                leaders,
+                syncs,
+                pushes,
+                target.with(credentials),
+                appender,
+                plans,
+                units,
+                predecessors,
+                replacements,
+                submit);
     }
 
     Flow flow() {
@@ -88,12 +99,13 @@ Function<OperationRequest, CompletionStage<MirrorOperation>> submit) {
                     .flatMap(copy -> new TreeMap<>(copy.logs()).values().stream())
                     .forEach(log -> logs.put(log, name));
         }
-        return retry(() -> leaders.transactionalProducersIn(List.copyOf(logs.keySet()))).thenApply(byLog -> {
-            Map<String, Set<Long>> byName = new TreeMap<>();
-            logs.forEach((log, name) -> byName.computeIfAbsent(name, any -> new TreeSet<>())
-                    .addAll(byLog.getOrDefault(log.topic(), Set.of())));
-            return byName;
-        });
+        return retry(() -> leaders.transactionalProducersIn(List.copyOf(logs.keySet())))
+                .thenApply(byLog -> {
+                    Map<String, Set<Long>> byName = new TreeMap<>();
+                    logs.forEach((log, name) -> byName.computeIfAbsent(name, any -> new TreeSet<>())
+                            .addAll(byLog.getOrDefault(log.topic(), Set.of())));
+                    return byName;
+                });
     }
 
     /** Fails unless every leader has reported its log. */
@@ -131,7 +143,8 @@ Function<OperationRequest, CompletionStage<MirrorOperation>> submit) {
 
     /** Where the keys of the source's topic go, if it was recreated. Fails with a {@link Halt} if one has no place. */
     CompletableFuture<KeyPlacement> place(TopicCopy copy, UndoTarget.State source, boolean dryRun) {
-return appender.place(copy,
+        return appender.place(
+                copy,
                 source.topic().id(),
                 source.logs().stream()
                         .map(log -> new SavedTarget.Range(

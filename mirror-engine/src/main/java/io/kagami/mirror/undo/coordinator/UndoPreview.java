@@ -70,8 +70,8 @@ record UndoPreview(UndoContext context, TopicReview review, UndoPlan plan) {
                                         .with("cause", review.mistake().orElse(Mistake.DELETE_RECORDS))))
                 .thenAccept(notices::add)
                 .thenCompose(counted -> review.earlier()
-   .map(row -> completedFuture(review.offsetTargets(plan).rewound(row.offsets())))
-   .orElseGet(() -> new GroupRewind(context, topic(), review.offsetTargets(plan)).preview()))
+                        .map(row -> completedFuture(review.offsetTargets(plan).rewound(row.offsets())))
+                        .orElseGet(() -> new GroupRewind(context, topic(), review.offsetTargets(plan)).preview()))
                 .thenAccept(groups -> notices.addAll(TopicResults.naming(StatusCode.UNDO_REWINDS, groups)))
                 .thenCompose(named -> context.target().groups(review.copy()))
                 .thenApply(groups -> {
@@ -121,7 +121,8 @@ record UndoPreview(UndoContext context, TopicReview review, UndoPlan plan) {
             notices.add(context.target().creation(review.copy(), source));
         }
         if (review.past().isEmpty()
-                && context.predecessors().replaced(topic().name()).stream().anyMatch(row -> !row.topicId().equals(topic().topicId()))) {
+                && context.predecessors().replaced(topic().name()).stream()
+                        .anyMatch(row -> !row.topicId().equals(topic().topicId()))) {
             notices.add(StatusCode.UNDO_LEAVES_EARLIER.of());
         }
         return notices;
@@ -152,7 +153,10 @@ record UndoPreview(UndoContext context, TopicReview review, UndoPlan plan) {
 
     /** The cost has not seen the gaps between its samples, or those that a rewrite brings back. */
     private boolean mayFill(PushCost present) {
-        boolean unread = present.bytes() > WHOLLY_READ_BYTES || plan.hasPoint() || plan.files().size() > (review.earlier().isEmpty() ? 0 : review.copy().logs().size());
+        boolean unread = present.bytes() > WHOLLY_READ_BYTES
+                || plan.hasPoint()
+                || plan.files().size()
+                        > (review.earlier().isEmpty() ? 0 : review.copy().logs().size());
         return present.fillers() > 0 || (unread && context.mirror().compacted(topic().name()));
     }
 
@@ -174,7 +178,7 @@ record UndoPreview(UndoContext context, TopicReview review, UndoPlan plan) {
             return completedFuture(RemovalCount.NONE);
         }
         Map<MirrorPartition, Long> starts = new LinkedHashMap<>();
-context.mirror().partitionsOf(topic()).forEach(id -> starts.put(id, offsets.applyAsLong(id.partition())));
+        context.mirror().partitionsOf(topic()).forEach(id -> starts.put(id, offsets.applyAsLong(id.partition())));
         return context.leaders().countRemovals(starts, configs);
     }
 
@@ -199,7 +203,9 @@ context.mirror().partitionsOf(topic()).forEach(id -> starts.put(id, offsets.appl
                 !replaced && source.configs().isCompacted() && review.mistake().equals(Optional.of(Mistake.CONFIG));
         Map<String, String> configs = new TreeMap<>(KEEP_ALL);
         configs.put("cleanup.policy", compacted ? "compact" : "delete");
-        List<MirrorPartition> prefixed = context.mirror().partitionsOf(topic()).stream().filter(id -> plan.rewrites().containsKey(id.partition())).toList();
+        List<MirrorPartition> prefixed = context.mirror().partitionsOf(topic()).stream()
+                .filter(id -> plan.rewrites().containsKey(id.partition()))
+                .toList();
         // Whether the source's cleaner has run is not known.
         return below(
                         partition -> replaced || partition >= source.logs().size()
@@ -227,22 +233,25 @@ context.mirror().partitionsOf(topic()).forEach(id -> starts.put(id, offsets.appl
     }
 
     private CompletableFuture<RemovalCount> inFiles(MirrorPartition id, long bytesMax) {
-Prefix prefix = plan.rewrites().get(id.partition()).prefix();
+        Prefix prefix = plan.rewrites().get(id.partition()).prefix();
         List<LogRewrite.SavedFile> files = prefix.files();
         return context.flow()
                 .each(
                         IntStream.range(0, files.size()).boxed().toList(),
                         1,
                         index -> counted(id, files.get(index), prefix.endOf(index))
-     .map(count -> inFile(files.get(index), prefix.endOf(index), 1).thenApply(readable -> count))
-     .orElseGet(() -> inFile(files.get(index), prefix.endOf(index), bytesMax / files.size())))
+                                .map(count -> inFile(files.get(index), prefix.endOf(index), 1)
+                                        .thenApply(readable -> count))
+                                .orElseGet(
+                                        () -> inFile(files.get(index), prefix.endOf(index), bytesMax / files.size())))
                 .thenApply(counts -> counts.stream().reduce(RemovalCount.NONE, RemovalCount::plus));
     }
 
     /** Empty unless a range returns whole, and has its count. */
     private Optional<RemovalCount> counted(MirrorPartition id, LogRewrite.SavedFile file, long endOffset) {
         return context.mirror().saved().keptOf(id).stream()
-                .filter(range -> range.id().toString().equals(file.path()) && range.toOffset() <= endOffset && range.isCounted())
+                .filter(range ->
+                        range.id().toString().equals(file.path()) && range.toOffset() <= endOffset && range.isCounted())
                 .map(range -> new RemovalCount(range.records(), true))
                 .findAny();
     }

@@ -1,11 +1,5 @@
 package io.kagami.mirror.undo.coordinator;
 
-import org.apache.kafka.common.Uuid;
-import java.util.stream.Stream;
-import java.util.HashMap;
-import io.kagami.mirror.status.PartitionStatus;
-import io.kagami.mirror.ports.TopicCopy;
-import io.kagami.mirror.undo.core.Predecessor;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -18,11 +12,15 @@ import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.operation.TopicResults;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LossLedger;
+import io.kagami.mirror.ports.TopicCopy;
+import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.mirror.undo.core.Predecessor;
 import io.kagami.protocol.command.Times;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -31,6 +29,8 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
 
 /** Looks at the mirrored topics of one undo together. It changes nothing. Used on the mirror's loop only. */
 final class UndoReview {
@@ -75,10 +75,14 @@ final class UndoReview {
         return findPast(mirrored)
                 .thenCompose(found -> refuseReversals(mirrored))
                 .thenCompose(checked -> settled(mirrored))
-.thenCompose(reviews -> {
-    reviews.forEach(this::choose);
-    return chosen.isEmpty() ? completedFuture(reviews) : settled(reviews.stream().map(review -> review.topic().name()).toList());
-})
+                .thenCompose(reviews -> {
+                    reviews.forEach(this::choose);
+                    return chosen.isEmpty()
+                            ? completedFuture(reviews)
+                            : settled(reviews.stream()
+                                    .map(review -> review.topic().name())
+                                    .toList());
+                })
                 .thenCompose(reviews -> context.flow()
                         .each(
                                 reviews,
@@ -91,7 +95,8 @@ final class UndoReview {
     private void choose(TopicReview review) {
         if (review.earlier().isEmpty() && (past != null || review.mistake().isEmpty() || review.isEmpty())) {
             candidate(review.topic().name())
-                    .filter(row -> !row.sourceTopicId().equals(review.source().topic().id()))
+                    .filter(row ->
+                            !row.sourceTopicId().equals(review.source().topic().id()))
                     .ifPresent(row -> chosen.put(row.name(), row.topicId()));
         }
     }
@@ -104,7 +109,11 @@ final class UndoReview {
 
     private Optional<Predecessor> earlier(String name) {
         if (!chosen.containsKey(name) && mirror.cluster().topic(name).isEmpty()) {
-            chosen.put(name, candidate(name).orElseThrow(() -> new Halt(StatusCode.UNDO_NO_COPY.of())).topicId());
+            chosen.put(
+                    name,
+                    candidate(name)
+                            .orElseThrow(() -> new Halt(StatusCode.UNDO_NO_COPY.of()))
+                            .topicId());
         }
         return Optional.ofNullable(chosen.get(name))
                 .map(id -> context.predecessors().get(id).orElseThrow(() -> new Halt(StatusCode.SUPERSEDED.of())));
@@ -123,8 +132,11 @@ final class UndoReview {
     }
 
     private Optional<Notice> refusal(String name) {
-        LocalTopic topic = mirror.cluster().topic(name)
-                .or(() -> context.predecessors().replaced(name).stream().findFirst().map(row -> context.predecessors().copyOf(row).topic()))
+        LocalTopic topic = mirror.cluster()
+                .topic(name)
+                .or(() -> context.predecessors().replaced(name).stream()
+                        .findFirst()
+                        .map(row -> context.predecessors().copyOf(row).topic()))
                 .filter(found -> mirror.name().equals(found.mirror()))
                 .orElse(null);
         if (topic == null) {
@@ -161,7 +173,9 @@ final class UndoReview {
         return context.transactionalProducers(names)
                 .thenCompose(own -> own.values().stream().allMatch(Set::isEmpty)
                         ? completedFuture(own)
-                        : context.transactionalProducers(Stream.concat(all.stream(), names.stream()).distinct().toList()))
+                        : context.transactionalProducers(Stream.concat(all.stream(), names.stream())
+                                .distinct()
+                                .toList()))
                 .thenCompose(producers -> Stages.accept(
                         context.flow().on(mirror.points().find(mirror.name(), names, request.toTimeMs())),
                         point -> {
@@ -235,8 +249,9 @@ final class UndoReview {
                 .each(
                         names,
                         UndoContext.TOPICS_AT_ONCE,
-                        name -> guard(name, () -> context.replacements().settled(name).thenCompose(free -> look(name))))
-.thenApply(found -> found.stream().flatMap(Optional::stream).toList());
+                        name -> guard(
+                                name, () -> context.replacements().settled(name).thenCompose(free -> look(name))))
+                .thenApply(found -> found.stream().flatMap(Optional::stream).toList());
     }
 
     private CompletableFuture<TopicReview> look(String name) {
@@ -247,15 +262,25 @@ final class UndoReview {
         return local.map(context::statuses).orElse(completedFuture(List.of())).thenCompose(statuses -> {
             // An earlier attempt has ended before its stop.
             local.flatMap(context.predecessors()::reinstated)
-                    .filter(row -> statuses.stream().allMatch(status -> status.log().orElseThrow().endOffset() == 0))
+                    .filter(row -> statuses.stream()
+                            .allMatch(status -> status.log().orElseThrow().endOffset() == 0))
                     .ifPresent(row -> chosen.put(name, row.topicId()));
             Optional<Predecessor> earlier = earlier(name);
             TopicCopy copy = copyOf(name);
-            return context.target().read(copy).thenCompose(source -> (earlier.isPresent()
-                            ? completedFuture(List.<PartitionStatus>of())
-                            : context.statuses(copy.topic()))
-                    .thenApply(logs -> new TopicReview(
-                            context, copy, earlier, source, logs, List.of(), Optional.ofNullable(past), !request.unnamedTopics().contains(name))));
+            return context.target()
+                    .read(copy)
+                    .thenCompose(source -> (earlier.isPresent()
+                                    ? completedFuture(List.<PartitionStatus>of())
+                                    : context.statuses(copy.topic()))
+                            .thenApply(logs -> new TopicReview(
+                                    context,
+                                    copy,
+                                    earlier,
+                                    source,
+                                    logs,
+                                    List.of(),
+                                    Optional.ofNullable(past),
+                                    !request.unnamedTopics().contains(name))));
         });
     }
 

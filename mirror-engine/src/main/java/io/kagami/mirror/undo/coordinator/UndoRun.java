@@ -70,7 +70,8 @@ final class UndoRun {
         List<String> names = operation.request().selection().topics();
         return context.retry(() -> context.plans()
                         .load()
-                        .thenCompose(loaded -> context.units().load()).thenCompose(loaded -> context.predecessors().load()))
+                        .thenCompose(loaded -> context.units().load())
+                        .thenCompose(loaded -> context.predecessors().load()))
                 .thenCompose(loaded ->
                         operation.request().isDryRun() ? completedFuture(null) : progress.awaitRunningSteps(names))
                 .thenCompose(ended -> review.admit(
@@ -137,9 +138,10 @@ final class UndoRun {
             }
             return true;
         }
-        Optional<LocalTopic> changed =
-                mirror.cluster().topic(name).filter(topic -> operation.isResumed() && operation.precedes(topic))
-.filter(topic -> context.predecessors().reinstated(topic).isEmpty());
+        Optional<LocalTopic> changed = mirror.cluster()
+                .topic(name)
+                .filter(topic -> operation.isResumed() && operation.precedes(topic))
+                .filter(topic -> context.predecessors().reinstated(topic).isEmpty());
         if (changed.isPresent() && changed.get().role().trigger() == TopicRole.Trigger.HANDOVER) {
             notes.put(name, List.of());
         } else if (changed.isPresent()) {

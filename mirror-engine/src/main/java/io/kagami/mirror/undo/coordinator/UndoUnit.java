@@ -1,6 +1,5 @@
 package io.kagami.mirror.undo.coordinator;
 
-import io.kagami.mirror.undo.core.Predecessor;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -15,6 +14,7 @@ import io.kagami.mirror.push.coordinator.UndoTarget;
 import io.kagami.mirror.push.core.TargetConfigs;
 import io.kagami.mirror.undo.coordinator.UndoProgress.Step;
 import io.kagami.mirror.undo.core.Mistake;
+import io.kagami.mirror.undo.core.Predecessor;
 import io.kagami.mirror.undo.core.UndoPlan;
 import io.kagami.mirror.undo.core.UndoPlan.Position;
 import io.kagami.mirror.undo.core.UndoPlan.Stage;
@@ -95,7 +95,7 @@ final class UndoUnit {
                         .each(reviews, UndoContext.TOPICS_AT_ONCE, review::requirePlaces)
                         .thenApply(placed -> reviews))
                 .thenCompose(this::reinstate)
-.thenCompose(this::stop)
+                .thenCompose(this::stop)
                 .thenCompose(recorded -> progress.await(
                         true,
                         () -> context.leaders()
@@ -109,14 +109,16 @@ final class UndoUnit {
 
     /** It comes last before the stop, because the later topic has no standby from then on. */
     private CompletableFuture<List<TopicReview>> reinstate(List<TopicReview> reviews) {
-        List<Predecessor> rows = reviews.stream().flatMap(each -> each.earlier().stream()).toList();
+        List<Predecessor> rows =
+                reviews.stream().flatMap(each -> each.earlier().stream()).toList();
         if (rows.isEmpty()) {
             return completedFuture(reviews);
         }
         progress.begin(Step.STOP);
         return context.flow()
                 .each(rows, UndoContext.TOPICS_AT_ONCE, context.replacements()::reinstate)
-                .thenCompose(reinstated -> review.settled(reviews.stream().map(each -> each.topic().name()).toList()))
+                .thenCompose(reinstated -> review.settled(
+                        reviews.stream().map(each -> each.topic().name()).toList()))
                 .thenApply(this::requirePossible);
     }
 
@@ -262,11 +264,12 @@ final class UndoUnit {
     private CompletableFuture<?> giveUp() {
 
         Map<Boolean, List<String>> reinstated = Stream.concat(in(Stage.ABANDONED).stream(), in(Stage.PLANNED).stream())
-                .collect(Collectors.partitioningBy(name -> context.predecessors().reinstated(context.topic(name)).isPresent()));
+                .collect(Collectors.partitioningBy(name ->
+                        context.predecessors().reinstated(context.topic(name)).isPresent()));
         return context.flow()
                 .each(reinstated.get(true), 1, name -> context.replacements().withdraw(context.topic(name)))
                 .thenCompose(withdrawn -> progress.run(Kind.RESTORE, reinstated.get(false)))
-.thenAccept(results -> {
+                .thenAccept(results -> {
                     requireSuccess(results);
                     throw new Halt(StatusCode.UNDO_GIVEN_UP.of());
                 });

@@ -24,6 +24,7 @@ import io.kagami.mirror.push.core.SavedTarget;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.sync.Syncs;
 import io.kagami.mirror.undo.core.LogRewrite;
+import io.kagami.mirror.undo.core.Predecessor;
 import io.kagami.mirror.undo.core.UndoPlan;
 import io.kagami.mirror.undo.core.UndoPlan.Position;
 import io.kagami.mirror.undo.core.UndoPlan.Stage;
@@ -45,6 +46,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -89,9 +91,9 @@ public final class Undos {
             Syncs syncs,
             Pushes pushes,
             Tails tails,
-Predecessors predecessors,
-TopicReplacements replacements,
-Function<OperationRequest, CompletionStage<MirrorOperation>> submit) {
+            Predecessors predecessors,
+            TopicReplacements replacements,
+            Function<OperationRequest, CompletionStage<MirrorOperation>> submit) {
         this.mirror = mirror;
         this.plans = new StoredRows<>(mirror, Table.UNDOS, UndoRows::bytes, UndoRows::plan);
         UndoTarget target = pushes.forUndos(topic -> plans.load()
@@ -106,8 +108,8 @@ Function<OperationRequest, CompletionStage<MirrorOperation>> submit) {
                 tails.appender(),
                 plans,
                 new StoredUnits(mirror),
-predecessors,
-replacements,
+                predecessors,
+                replacements,
                 submit);
     }
 
@@ -150,7 +152,8 @@ replacements,
 
     private CompletableFuture<List<TopicResult>> start(Operation operation) {
         UndoRun run = new UndoRun(context.with(operation.request().credentials()), operation, this::onFinished);
-        Runnable release = context.replacements().hold(operation.request().selection().topics());
+        Runnable release =
+                context.replacements().hold(operation.request().selection().topics());
         if (operation.request().isDryRun()) {
             return run.run().whenComplete((results, failure) -> release.run());
         }
@@ -162,7 +165,7 @@ replacements,
         Stages.forward(
                 sweep().thenCompose(swept -> run.run()).thenCompose(results -> {
                     running.values().removeIf(started::equals);
-release.run();
+                    release.run();
                     return sweep().thenApply(swept -> results);
                 }),
                 started.results());
@@ -221,7 +224,8 @@ release.run();
             if (plan.stage() == Stage.ABANDONED
                     && context.position(name).equals(Optional.of(Position.STOPPED))
                     && restored.add(plan.pin())) {
-                mirror.whenDone(mirrorAgain(context.topic(name)), submitted -> {}, failure -> restored.remove(plan.pin()));
+                mirror.whenDone(
+                        mirrorAgain(context.topic(name)), submitted -> {}, failure -> restored.remove(plan.pin()));
             }
         }
     }
@@ -232,13 +236,25 @@ release.run();
         }
         TopicRequest selection = new TopicRequest(List.of(CommandText.onlyMatching(topic.name())), List.of(), Set.of());
         return context.submit()
-                .apply(new OperationRequest("undo-restore-" + MirrorOperation.newId(), MirrorOperation.Kind.RESTORE, selection, 0));
+                .apply(new OperationRequest(
+                        "undo-restore-" + MirrorOperation.newId(), MirrorOperation.Kind.RESTORE, selection, 0));
     }
 
-    /** Names the topics whose undo needs its command again. */
+    /** Names the topics whose undo needs its command again, and those whose predecessor needs a decision. */
     public List<Notice> notes() {
-        List<String> topics = unfinishedTopics();
-        return topics.isEmpty() ? List.of() : List.of(unfinished(null).with(Notice.SUBJECTS, Texts.some(topics)));
+        List<String> recreated = context.predecessors().replaced().stream()
+                .map(Predecessor::name)
+                .distinct()
+                .sorted()
+                .toList();
+        return Stream.concat(
+                        about(unfinished(null), unfinishedTopics()),
+                        about(mirror.config().prefix().adapt(StatusCode.PREDECESSOR_KEPT.of()), recreated))
+                .toList();
+    }
+
+    private static Stream<Notice> about(Notice notice, List<String> topics) {
+        return topics.isEmpty() ? Stream.empty() : Stream.of(notice.with(Notice.SUBJECTS, Texts.some(topics)));
     }
 
     public CompletionStage<Map<MirrorPartition, LogRewrite>> rewritesOf(List<MirrorPartition> partitions) {
@@ -305,8 +321,10 @@ release.run();
         sweep = done;
         sweepAgain = false;
         mirror.whenDone(
-                context.predecessors().load().thenCompose(loaded -> plans.load())
-.thenCompose(loaded -> mirror.flow().each(ended(), 1, this::remove))
+                context.predecessors()
+                        .load()
+                        .thenCompose(loaded -> plans.load())
+                        .thenCompose(loaded -> mirror.flow().each(ended(), 1, this::remove))
                         .thenCompose(removed -> context.units()
                                 .removeIf(name -> !running.containsKey(name) && !context.isUnderWay(name))),
                 removed -> {
@@ -332,7 +350,11 @@ release.run();
         Flow flow = mirror.flow();
         attempts.keySet().removeIf(id -> id.topic().equals(name));
         restored.remove(plan.pin());
-        return (undone ? context.predecessors().remove(plan.topicId()).thenCompose(removed -> new ReturnedRecords(mirror, name, plan).settle()) : completedFuture(null))
+        return (undone
+                        ? context.predecessors()
+                                .remove(plan.topicId())
+                                .thenCompose(removed -> new ReturnedRecords(mirror, name, plan).settle())
+                        : completedFuture(null))
                 .thenCompose(
                         removed -> plan.hasPoint() ? flow.on(mirror.points().unpin(plan.pin())) : completedFuture(null))
                 .thenCompose(unpinned -> context.appender().prune())

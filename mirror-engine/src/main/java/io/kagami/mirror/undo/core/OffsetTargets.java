@@ -80,7 +80,9 @@ public record OffsetTargets(
 
     private static boolean rewinds(Map<Integer, GroupPosition> current, Map<Integer, GroupPosition> changes) {
         return current.entrySet().stream()
-                .anyMatch(now -> changes.getOrDefault(now.getKey(), now.getValue()).offset() < now.getValue().offset());
+                .anyMatch(now ->
+                        changes.getOrDefault(now.getKey(), now.getValue()).offset()
+                                < now.getValue().offset());
     }
 
     /** Null if the group has no offset, and gets none. */

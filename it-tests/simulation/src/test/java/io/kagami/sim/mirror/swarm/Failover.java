@@ -183,14 +183,15 @@ final class Failover {
 
     private void persist(Invariant promise, String what, Runnable attempt) {
         long deadlineMs = world.nowMs() + PATIENCE_MS;
-        while (true) {
+        // A node whose disk hangs may never respond, so another is always asked.
+        for (boolean first = true; ; first = false) {
             try {
                 attempt.run();
                 return;
             } catch (RequestFailed e) {
                 world.world.note("EVENT", what + " failed: " + e.getMessage());
                 world.auditor.require(
-                        world.nowMs() < deadlineMs,
+                        first || world.nowMs() < deadlineMs,
                         promise,
                         () -> what + " fails with " + e.getMessage() + "; " + Health.describe(world.world));
                 world.applications.client.backOff();
