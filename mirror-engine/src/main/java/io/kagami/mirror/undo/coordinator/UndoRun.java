@@ -39,7 +39,9 @@ final class UndoRun {
     private final MirrorContext mirror;
     private final Operation operation;
     private final Consumer<List<String>> onFinished;
-    private final UndoProgress progress;
+    /** That of the review, and then of the last unit that has ended. */
+    private UndoProgress progress;
+
     private final UndoReview review;
     private final UndoNotes notes = new UndoNotes();
     private final List<UndoUnit> running = new ArrayList<>();
@@ -109,6 +111,7 @@ final class UndoRun {
         return Flow.attempt(unit::run).handle((done, failure) -> {
             List<TopicResult> results = results(names, Map.of(), failure == null ? null : Causes.of(failure));
             running.remove(unit);
+progress = unit.progress();
             if (names.stream().allMatch(this::isDone)) {
                 finished.addAll(names);
                 onFinished.accept(names);
