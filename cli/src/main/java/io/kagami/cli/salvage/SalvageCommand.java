@@ -7,6 +7,7 @@ import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.Table;
+import io.kagami.cli.view.TerminalText;
 import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.records.MalformedRecords;
@@ -24,6 +25,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.StringJoiner;
 import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -226,13 +228,16 @@ public final class SalvageCommand {
         return ExitCode.DONE;
     }
 
+    /** It avoids {@code println}, which makes a system call for each record. */
     private void print(SavedBatches source, OffsetOptions range, LongPredicate offsets, boolean base64, boolean json) {
         source.read(range, batch -> {
             if (!batch.control()) {
                 try {
                     batch.forEach(INFLATED_BYTES_MAX, each -> {
                         if (offsets.test(each.offset())) {
-                            print(each, base64, json);
+                            screen.out()
+                                    .append(json ? json(each, base64) : line(each, base64))
+                                    .append('\n');
                         }
                     });
                 } catch (MalformedRecords e) {
@@ -240,9 +245,10 @@ public final class SalvageCommand {
                 }
             }
         });
+        screen.out().flush();
     }
 
-    private void print(RecordView each, boolean base64, boolean json) {
+    private static String json(RecordView each, boolean base64) {
         Map<String, Object> shown = new LinkedHashMap<>();
         shown.put("offset", each.offset());
         shown.put("timestamp", each.timestamp());
@@ -256,28 +262,24 @@ public final class SalvageCommand {
             headers.add(one);
         });
         shown.put("headers", headers);
-        if (json) {
-            screen.out().println(Json.write(shown));
-            return;
-        }
-        StringBuilder line = new StringBuilder()
-                .append(each.offset())
-                .append('\t')
-                .append(each.timestamp())
-                .append('\t')
-                .append(field(shown.get("key")))
-                .append('\t')
-                .append(field(shown.get("value")));
-        each.headers()
-                .forEach(header -> line.append('\t')
-                        .append(escaped(header.key()))
-                        .append('=')
-                        .append(field(text(header.value(), base64))));
-        screen.out().println(line);
+        return Json.write(shown);
     }
 
-    private static String field(Object text) {
-        return text == null ? "null" : escaped(text.toString());
+    private static String line(RecordView each, boolean base64) {
+        StringJoiner line = new StringJoiner("\t")
+                .add(Long.toString(each.offset()))
+                .add(Long.toString(each.timestamp()))
+                .add(field(each.key(), base64))
+                .add(field(each.value(), base64));
+        each.headers().forEach(header -> line.add(escaped(header.key()) + "=" + field(header.value(), base64)));
+        return line.toString();
+    }
+
+    private static String field(ByteBuffer bytes, boolean base64) {
+        if (bytes == null) {
+            return "null";
+        }
+        return base64 ? text(bytes, true) : escaped(text(bytes, false));
     }
 
     /** Null for null. */
@@ -292,16 +294,6 @@ public final class SalvageCommand {
 
     /** Control characters must not reach a terminal, nor tabs and line ends be taken for those between fields and records. */
     private static String escaped(String text) {
-        StringBuilder out = new StringBuilder();
-        text.chars().forEach(c -> {
-            if (c == '\\') {
-                out.append("\\\\");
-            } else if (Character.isISOControl(c)) {
-                out.append(String.format("\\u%04x", c));
-            } else {
-                out.append((char) c);
-            }
-        });
-        return out.toString();
+        return TerminalText.escape(text.replace("\\", "\\\\"));
     }
 }

@@ -2,20 +2,28 @@ package io.kagami.cli.salvage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.cli.Shell;
 import io.kagami.cli.ShellRun;
+import io.kagami.cli.view.Screen;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.records.RecordHeader;
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class SalvageCommandTest {
     private final ShellRun shell = new ShellRun();
@@ -109,5 +117,45 @@ class SalvageCommandTest {
         assertThat(shell.run("salvage", "list", "--dir", "/nowhere")).isEqualTo(1);
         assertThat(shell.err()).contains("/nowhere", "no such file");
         assertThat(shell.run("salvage")).isEqualTo(2);
+    }
+
+    @Test
+    void readEscapesBackslashesAndWhatWouldReorderOrBreakALine() throws IOException {
+        write(new BatchBuilder(Codec.NONE).append(1, utf8("\\u0009"), utf8("a\u202eb\u2028ü😀"), List.of()));
+
+        assertThat(shell.run("salvage", "read", file.toString())).isZero();
+
+        assertThat(shell.out()).isEqualTo("0\t1\t\\\\u0009\ta\\u202eb\\u2028ü😀\n");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"--base64", "--json"})
+    void readFlushesOnceForAllRecords(String format) throws IOException {
+        BatchBuilder batch = new BatchBuilder(Codec.NONE);
+        IntStream.range(0, 100).forEach(i -> batch.append(i, null, utf8("v"), List.of()));
+        write(batch);
+        List<String> flushed = new ArrayList<>();
+        PrintWriter out = new PrintWriter(
+                new StringWriter() {
+                    @Override
+                    public void flush() {
+                        flushed.add(toString());
+                    }
+                },
+                true);
+
+        assertThat(Shell.commandLine(Screen.plain(out, out), options -> shell.cluster)
+                        .execute("salvage", "read", file.toString(), format))
+                .isZero();
+
+        assertThat(shell.run("salvage", "read", file.toString(), format)).isZero();
+        assertThat(flushed).containsExactly(shell.out());
+    }
+
+    private void write(BatchBuilder batch) throws IOException {
+        ByteBuffer records = batch.build();
+        byte[] bytes = new byte[records.remaining()];
+        records.get(bytes);
+        Files.write(file, bytes);
     }
 }
