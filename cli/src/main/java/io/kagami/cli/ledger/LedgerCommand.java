@@ -3,6 +3,7 @@ package io.kagami.cli.ledger;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.connection.ConnectionOptions;
 import io.kagami.cli.option.TopicFilter;
+import io.kagami.cli.salvage.ImportedFiles;
 import io.kagami.cli.view.Answer;
 import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Json;
@@ -94,6 +95,7 @@ public final class LedgerCommand implements Callable<Integer> {
             if (entries.isEmpty() && mirror != null) {
                 ReceiptAction.requireKnown(wire, ledger, mirror);
             }
+            new ImportedFiles(wire).relocate(entries, screen::printError);
             if (screen.live() && !json && !verbose) {
                 Answer answer = acknowledge ? acknowledgement(ledger, entries) : listing(entries);
                 answer.lines(0).forEach(screen.out()::println);

@@ -1,8 +1,10 @@
 package io.kagami.cli.salvage;
 
+import io.kagami.cli.wire.ListedEntry;
 import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.ledger.LedgerEntry;
+import io.kagami.protocol.ledger.LedgerEntry.Kind;
 import io.kagami.protocol.records.SalvageName;
 import io.kagami.protocol.status.KeptId;
 import io.kagami.protocol.status.KeptItem.Cause;
@@ -13,16 +15,19 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.apache.kafka.common.TopicIdPartition;
 
-/** Finds the kept ranges that salvage files have become. The ledger and people's notes still name the files. */
-final class ImportedFiles {
+/** Finds the kept ranges that salvage files have become. The stored ledger entries and people's notes still name the files. */
+public final class ImportedFiles {
     private final KeptRanges cluster;
     private List<ListedRange> ranges;
 
-    ImportedFiles(Wire wire) {
+    public ImportedFiles(Wire wire) {
         this.cluster = new KeptRanges(wire);
     }
 
@@ -41,23 +46,89 @@ final class ImportedFiles {
         return ranges;
     }
 
-    /** The ID with the records of a tail's entry. Several tails can have its offsets, so the range must have the bytes of its file. */
+    /** The ID with the records of an entry. Several files can have its offsets, so the range must have the bytes of its file. */
     Optional<KeptId> idOf(LedgerEntry entry) {
+        return entry.salvaged().keptId().or(() -> withBytesOf(entry, candidates(entry)));
+    }
+
+    /**
+     * Gives each entry whose file has become a range that range's ID. It reads a range only if its offsets leave a doubt. The ledger is needed most
+     * during an outage, so a failure is only a warning.
+     *
+     * @param entries must include all those of their mirrors and topics
+     */
+    public void relocate(List<ListedEntry> entries, Consumer<String> warnings) {
+        List<ListedEntry> saved = entries.stream()
+                .filter(listed -> listed.value().salvaged() != null)
+                .toList();
+        Map<TopicIdPartition, List<LedgerEntry>> byPartition =
+                saved.stream().map(ListedEntry::value).collect(Collectors.groupingBy(ImportedFiles::partitionOf));
+        try {
+            for (ListedEntry listed : saved) {
+                LedgerEntry entry = listed.value();
+                List<RangeBatches> candidates = candidates(entry);
+                boolean certain = candidates.size() == 1
+                        && candidates.getFirst().range().mirror().equals(entry.mirror())
+                        && byPartition.get(partitionOf(entry)).stream().noneMatch(other -> isRival(other, entry));
+                (certain ? Optional.of(candidates.getFirst().id()) : withBytesOf(entry, candidates))
+                        .ifPresent(listed::setKept);
+            }
+        } catch (Refused e) {
+            warnings.accept(
+                    "Warning: some of the listed files may have become kept ranges, which 'kagami salvage list' shows. "
+                            + e.getMessage());
+        }
+    }
+
+    private static TopicIdPartition partitionOf(LedgerEntry entry) {
+        return new TopicIdPartition(entry.topicId(), entry.partition(), entry.topic());
+    }
+
+    /** Whether the other entry has saved some of the same offsets elsewhere. */
+    private static boolean isRival(LedgerEntry other, LedgerEntry entry) {
+        SalvageName theirs = nameOf(other);
+        SalvageName own = nameOf(entry);
+        return !other.salvaged().equals(entry.salvaged())
+                && theirs.fromOffset() < own.toOffset()
+                && own.fromOffset() < theirs.toOffset();
+    }
+
+    /** The saved offsets can differ from the entry's own, as those before a retention gap do. */
+    private static SalvageName nameOf(LedgerEntry entry) {
+        String path = entry.salvaged().path();
         return entry.salvaged()
                 .keptId()
-                .or(() -> ranges().stream()
-                        .filter(range -> range.cause() == Cause.TAIL
-                                && !range.backup()
-                                && range.topicId().equals(entry.topicId())
-                                && range.partition() == entry.partition()
-                                && range.fromOffset() <= entry.firstOffset()
-                                && entry.lastOffset() < range.toOffset())
-                        .map(range -> new RangeBatches(
-                                cluster, range, new KeptId(range.name(), entry.firstOffset(), entry.lastOffset() + 1)))
-                        .filter(batches ->
-                                sha256(batches).equals(entry.salvaged().sha256()))
-                        .map(RangeBatches::id)
-                        .findFirst());
+                .map(id -> new SalvageName(id.fromOffset(), id.toOffset(), false, false))
+                .orElseGet(() -> SalvageName.parse(path.substring(path.lastIndexOf('/') + 1)));
+    }
+
+    /** The ranges that have the offsets of the entry's file. A file with damaged bytes is not imported, and no import makes a purge or a handover of an entry. */
+    private List<RangeBatches> candidates(LedgerEntry entry) {
+        if (entry.salvaged().keptId().isPresent()
+                || entry.kind() == Kind.QUARANTINED
+                || entry.kind() == Kind.DAMAGED
+                || entry.isFinding()) {
+            return List.of();
+        }
+        SalvageName name = nameOf(entry);
+        return ranges().stream()
+                .filter(range -> range.cause() != Cause.PURGED
+                        && range.cause() != Cause.HANDOVER
+                        && range.backup() == name.backup()
+                        && range.topicId().equals(entry.topicId())
+                        && range.partition() == entry.partition()
+                        && range.fromOffset() <= name.fromOffset()
+                        && name.toOffset() <= range.toOffset())
+                .map(range ->
+                        new RangeBatches(cluster, range, new KeptId(range.name(), name.fromOffset(), name.toOffset())))
+                .toList();
+    }
+
+    private static Optional<KeptId> withBytesOf(LedgerEntry entry, List<RangeBatches> candidates) {
+        return candidates.stream()
+                .filter(batches -> sha256(batches).equals(entry.salvaged().sha256()))
+                .map(RangeBatches::id)
+                .findFirst();
     }
 
     private static String sha256(RangeBatches batches) {

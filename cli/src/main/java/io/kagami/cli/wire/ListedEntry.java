@@ -3,6 +3,8 @@ package io.kagami.cli.wire;
 import io.kagami.protocol.MirrorMessages.LedgerEntryState;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.ledger.LedgerJson;
+import io.kagami.protocol.ledger.Salvaged;
+import io.kagami.protocol.status.KeptId;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -10,8 +12,8 @@ import org.apache.kafka.common.Uuid;
 
 /** A ledger entry as a broker lists it, with its acknowledgement. */
 public final class ListedEntry {
-    private final Map<String, Object> json;
-    private final LedgerEntry value;
+    private Map<String, Object> json;
+    private LedgerEntry value;
     private LedgerEntryState state;
 
     public ListedEntry(Map<String, Object> json) {
@@ -26,6 +28,14 @@ public final class ListedEntry {
 
     public String kind() {
         return String.valueOf(json.get("kind"));
+    }
+
+    /** Replaces the entry's file with the range that it has become. */
+    public void setKept(KeptId id) {
+        json = new LinkedHashMap<>(json);
+        json.put(
+                "salvaged", LedgerJson.salvaged(Salvaged.of(id, value.salvaged().bytes())));
+        value = LedgerJson.entry(json);
     }
 
     public void setState(LedgerEntryState current) {

@@ -57,9 +57,9 @@ public final class LedgerJson {
         return JsonText.write(map);
     }
 
-    private static Map<String, Object> salvaged(Salvaged salvaged) {
+    public static Map<String, Object> salvaged(Salvaged salvaged) {
         Map<String, Object> map = new LinkedHashMap<>();
-        map.put("broker", salvaged.broker());
+        map.put("broker", (long) salvaged.broker());
         map.put("path", salvaged.path());
         map.put("sha256", salvaged.sha256());
         map.put("bytes", salvaged.bytes());
