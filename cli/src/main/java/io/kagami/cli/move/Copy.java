@@ -373,9 +373,14 @@ final class Copy {
         List<String> abandoned =
                 state.topicsIn(Stage.ABANDONED).stream().filter(scope).toList();
         // An abandoned topic fails only a command that names it, or that has no other.
+        Map<String, ClusterMetadata.Topic> onSource = abandoned.isEmpty()
+                ? Map.of()
+                : move.source().existing(abandoned).topics();
         abandoned.stream()
-                .map(name -> Code.ABANDONED.of(
-                        name, "its move was abandoned, so its applications must stay on the source", Fix.START_OVER))
+                .map(name -> StartOver.ofAbandoned(
+                        name,
+                        state.topics().get(name).written(),
+                        Optional.ofNullable(onSource.get(name)).map(ClusterMetadata.Topic::topicId)))
                 .forEach(finding -> {
                     if (finished.isEmpty() || request.selection().names().contains(finding.topic())) {
                         failures.add(finding);

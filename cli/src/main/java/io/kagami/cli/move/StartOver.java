@@ -1,7 +1,9 @@
 package io.kagami.cli.move;
 
 import io.kagami.cli.move.Finding.Code;
+import io.kagami.cli.move.Finding.Fix;
 import io.kagami.cli.move.MoveState.Stage;
+import io.kagami.cli.move.MoveState.Written;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.TopicNotes;
 import io.kagami.cli.wire.Refused;
@@ -17,6 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Deletes the target's copy of a topic, so that the topic joins the move again. It deletes no record that only the target has. */
@@ -47,6 +50,23 @@ record StartOver(MoveContext move) {
         move.setStage(names, Stage.STARTING_OVER);
         move.writeReceipt(List.of());
         return List.of();
+    }
+
+    /**
+     * Says that a topic was abandoned, and recommends to start over only as {@link #ask} would allow it.
+     *
+     * @param sourceId empty if the source no longer has the topic
+     */
+    static Finding ofAbandoned(String name, Written written, Optional<Uuid> sourceId) {
+        if (sourceId.isEmpty()) {
+            return Code.ABANDONED.of(
+                    name,
+                    "its move was abandoned, and the source no longer has it, so only the target may have its records");
+        }
+        return Code.ABANDONED.of(
+                name,
+                "its move was abandoned, so its applications must stay on the source",
+                Written.differ(written.sourceId(), sourceId.get()) ? Fix.SAVE_AND_START_OVER : Fix.START_OVER);
     }
 
     /** Does what is left of the stored decisions. Returns the failures. */
@@ -83,13 +103,16 @@ record StartOver(MoveContext move) {
         List<String> kept = where(without(names, failures), topics, topic -> topic.exists() && !isReplaced(topic));
         failures.addAll(Finding.failures(relay.refetch(kept), kept));
         move.setStage(without(names, failures), Stage.COPYING);
-        return failures;
+        return List.copyOf(failures);
     }
 
     private static boolean isReplaced(Relay.Topic topic) {
-        return topic.failures().stream().anyMatch(failure -> Stream.of(
-                        StatusCode.TOPIC_RECREATED, StatusCode.TOPIC_DELETED, StatusCode.SOURCE_OFFSET_DECREASED)
-                .anyMatch(failure::is));
+        return topic.failures().stream()
+                .anyMatch(failure -> Stream.of(
+                                StatusCode.TOPIC_RECREATED,
+                                StatusCode.TOPIC_DELETED,
+                                StatusCode.SOURCE_OFFSET_DECREASED)
+                        .anyMatch(failure::is));
     }
 
     private static List<String> where(

@@ -2,6 +2,7 @@ package io.kagami.cli.move;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.cli.move.Finding.Fix;
 import io.kagami.cli.move.MoveState.Written;
 import io.kagami.cli.move.TargetCopies.Logs;
 import io.kagami.protocol.ledger.Receipt;
@@ -97,6 +98,16 @@ class TargetCopiesTest {
                         Samples.receipt("t", 1, 10, "billing"),
                         new GroupReader.Listing(new TreeMap<>(Map.of(group, found)), Set.of())))
                 .isEqualTo(unread);
+    }
+
+    @Test
+    void anAbandonedTopicIsOfferedANewCopyOnlyIfTheSourceHasIt() {
+        assertThat(StartOver.ofAbandoned("t", RUNNING, Optional.of(OTHER)).fix())
+                .isEqualTo(Fix.START_OVER);
+        assertThat(StartOver.ofAbandoned("t", RUNNING, Optional.of(new Uuid(3, 3)))
+                        .fix())
+                .isEqualTo(Fix.SAVE_AND_START_OVER);
+        assertThat(StartOver.ofAbandoned("t", RUNNING, Optional.empty()).fix()).isEqualTo(Fix.NONE);
     }
 
     @Test
