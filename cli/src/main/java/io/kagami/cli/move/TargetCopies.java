@@ -7,6 +7,7 @@ import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.admin.OffsetQuery;
 import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.PushState;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -64,11 +65,11 @@ record TargetCopies(MoveContext move) {
         Map<String, Optional<Boolean>> verdicts = new HashMap<>();
         Pauses.until(CONFIRM_MS, () -> {
             Map<String, Relay.Topic> topics = move.relay().topics();
-            Map<String, Receipt> receipts =
-                    names.stream().anyMatch(name -> topics.getOrDefault(name, Relay.Topic.ABSENT)
+            Map<String, Receipt> receipts = names.stream()
+                            .anyMatch(name -> topics.getOrDefault(name, Relay.Topic.ABSENT)
                                     .isHandedOver())
-                            ? move.relay().receipts()
-                            : Map.of();
+                    ? move.relay().receipts()
+                    : Map.of();
             ends.forEach((name, offsets) -> verdicts.put(
                     name,
                     isOwn(
@@ -102,14 +103,19 @@ record TargetCopies(MoveContext move) {
                             .map(Receipt.PartitionReceipt::endOffset)
                             .toList()));
         }
+        // The node compares the target's log only once it has reached the source's, which it never will if that is
+        // lost.
+        boolean sourceLost = topic.failures().stream()
+                .anyMatch(failure -> failure.is(StatusCode.TOPIC_DELETED) || Wording.isOfSource(failure));
+        boolean trustsStored = sourceLost && written.targetId().equals(id);
         Map<Integer, Long> confirmed = new HashMap<>();
         topic.pushed().stream()
-                .filter(part -> !PushState.CHECKING.name().equals(part.state()))
+                .filter(part -> trustsStored || !PushState.CHECKING.name().equals(part.state()))
                 .forEach(part -> confirmed.put(part.partition(), Math.max(0, part.sourceOffset())));
         boolean covered = IntStream.range(0, ends.size())
                 .allMatch(number -> ends.get(number) <= confirmed.getOrDefault(number, 0L));
         boolean failed = topic.pushed().stream().anyMatch(part -> part.error() != null && part.retryAttempt() < 0);
-        return covered || failed ? Optional.of(covered) : Optional.empty();
+        return covered || failed || sourceLost ? Optional.of(covered) : Optional.empty();
     }
 
     /** The refusals for the topics in which the target may have a record that the source lacks. */

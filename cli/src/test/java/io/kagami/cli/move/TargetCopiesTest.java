@@ -19,6 +19,7 @@ import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class TargetCopiesTest {
     private static final Uuid COPY = new Uuid(1, 1);
@@ -63,6 +64,21 @@ class TargetCopiesTest {
         Relay.Topic stalled = pushed(PushState.FAILED, 10, StatusCode.PUSH_SWEEP_STALLED.of("no cleaner"));
         assertThat(isOwn(COPY, 10, RUNNING, stalled)).contains(true);
         assertThat(isOwn(COPY, 11, RUNNING, stalled)).contains(false);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"TOPIC_DELETED", "TOPIC_RECREATED"})
+    void noComparisonIsAwaitedOnceTheSourcesTopicIsLost(String code) {
+        Relay.Topic lost = new Relay.Topic(
+                false,
+                List.of(Samples.row("FAILED", 0, 10, new Notice(code, Map.of()))),
+                PushState.PUSHING.name(),
+                List.of(Samples.row(PushState.CHECKING.name(), 0, 10, null)),
+                List.of());
+
+        assertThat(isOwn(COPY, 10, RUNNING, lost)).contains(true);
+        assertThat(isOwn(COPY, 11, RUNNING, lost)).contains(false);
+        assertThat(isOwn(COPY, 10, Written.UNKNOWN, lost)).contains(false);
     }
 
     @Test
