@@ -194,19 +194,20 @@ final class MoveScreen {
             lines.add("  Filling " + Numbers.count(reading.leading()) + " offsets below the log start");
         }
         delays.forEach(delay -> lines.addAll(screen.fit("  " + delay.topic() + ": " + delay.text())));
-        show("copying", lines);
+        show("copying", lines, true);
     }
 
     void caughtUp(int topics, Users users) {
         List<String> lines =
                 new ArrayList<>(screen.fit(hasCaughtUp(topics, users) + ", and keeps following the source."));
-        lines.addAll(users(users));
+        // A countdown would erase what the operator is typing.
+        lines.addAll(users(users, false));
         lines.addAll(screen.fit("Stop the applications. Then type '" + FINISH + "' and press Enter."));
         if (misspelled) {
             lines.addAll(screen.fit(
                     "Only the word '" + FINISH + "' continues. Ctrl-C ends this command, and keeps the move."));
         }
-        show(lines.toString(), lines);
+        show(lines.toString(), lines, false);
     }
 
     private static String hasCaughtUp(int topics, Users users) {
@@ -219,13 +220,15 @@ final class MoveScreen {
                 users.isEmpty()
                         ? "Caught up. Confirming that the source is idle"
                         : "Caught up. Waiting for the applications to stop"));
+        String status = lines.toString() + users(users, false);
         if (!users.isEmpty()) {
-            lines.addAll(users(users));
+            lines.addAll(users(users, true));
         }
-        show(lines.toString(), lines);
+        show(status, lines, !users.paused().isEmpty());
     }
 
-    private List<String> users(Users users) {
+    /** @param countsDown whether it shows what is left of a silence, or the whole */
+    private List<String> users(Users users, boolean countsDown) {
         if (users.isEmpty()) {
             return screen.fit("  No producer or group is active on the source.");
         }
@@ -235,11 +238,17 @@ final class MoveScreen {
                     + Printable.list(
                             users.producers().entrySet(), MoveScreen::written, screen.live() ? ROWS_MAX : 1_000)));
         }
-        if (!users.quietSeconds().isEmpty()) {
+        if (!users.paused().isEmpty()) {
             lines.addAll(screen.fit("  A producer may be between two writes, so these must stay silent: "
                     + Printable.list(
-                            users.quietSeconds().entrySet(),
-                            topic -> topic.getKey() + " for " + topic.getValue() + " s",
+                            users.paused().entrySet(),
+                            topic -> topic.getKey() + " for "
+                                    + (countsDown
+                                            ? "another "
+                                                    + Math.ceilDiv(
+                                                            topic.getValue().remainingMs(), 1000)
+                                            : topic.getValue().quietSeconds())
+                                    + " s",
                             screen.live() ? ROWS_MAX : 1_000)));
         }
         if (!users.unstable().isEmpty()) {
@@ -259,12 +268,16 @@ final class MoveScreen {
     }
 
     void status(String text) {
-        show(text, screen.fit(text));
+        show(text, screen.fit(text), false);
     }
 
-    /** A terminal redraws what has changed, and keeps what the operator is typing. A pipe gets each new status, and the progress now and then. */
-    private synchronized void show(String status, List<String> lines) {
-        boolean due = status.equals("copying") && (screen.live() || Pauses.nowMs() - lastLineMs >= LINE_EVERY_MS);
+    /**
+     * A terminal redraws what has changed, and keeps what the operator is typing. A pipe gets each new status, and the progress now and then.
+     *
+     * @param progresses whether the lines have figures that change while the status stays
+     */
+    private synchronized void show(String status, List<String> lines, boolean progresses) {
+        boolean due = progresses && (screen.live() || Pauses.nowMs() - lastLineMs >= LINE_EVERY_MS);
         if (aborted || (status.equals(lastStatus) && !due)) {
             return;
         }
@@ -303,7 +316,7 @@ final class MoveScreen {
             case CAUGHT_UP -> {
                 print(List.of(
                         "", screen.bold(hasCaughtUp(topics.size(), outcome.users()) + ". The move has not finished.")));
-                print(users(outcome.users()));
+                print(users(outcome.users(), true));
                 print(List.of("", "Next, stop the applications and run: " + command("--finish")));
             }
             case FINISHED -> receipt(outcome);
@@ -388,7 +401,7 @@ final class MoveScreen {
         lines.addAll(screen.fit(verdict));
         lines.addAll(lines("- ", outcome.errors()));
         if (!outcome.users().isEmpty()) {
-            lines.addAll(users(outcome.users()));
+            lines.addAll(users(outcome.users(), true));
         }
         printErrors(lines);
     }

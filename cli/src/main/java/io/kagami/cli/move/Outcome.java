@@ -5,6 +5,7 @@ import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.command.Times;
 import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.PushCost;
+import io.kagami.protocol.use.TopicUse.Producers;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -54,13 +55,13 @@ record Outcome(
     /**
      * @param producers the IDs of those that have recently written, by topic, as far as the source tells
      * @param unstable by topic, the offsets from its first open transactions on, which cannot be copied yet
-     * @param quietSeconds by topic, the silence that shows that a slow producer has stopped
+     * @param paused by topic, the producers that may be between two writes
      */
     record Users(
             SortedMap<String, List<String>> producers,
             List<String> groups,
             SortedMap<String, Long> unstable,
-            SortedMap<String, Long> quietSeconds) {
+            SortedMap<String, Producers> paused) {
         static final Users NONE = new Users(new TreeMap<>(), List.of(), new TreeMap<>(), new TreeMap<>());
 
         boolean isEmpty() {

@@ -93,12 +93,13 @@ final class SourceReader {
         Map<TopicPartition, Long> ends = offsets.ends(selected);
         Map<TopicPartition, Long> stable = offsets.stableEnds(selected);
         Set<String> incomplete = new HashSet<>();
-        selected.topics().forEach((name, topic) -> topic.partitions().forEach(info -> {
-            TopicPartition partition = new TopicPartition(name, info.partition());
-            if (!ends.containsKey(partition) || !stable.containsKey(partition)) {
-                incomplete.add(name);
-            }
-        }));
+        selected.topics()
+                .forEach((name, topic) -> topic.partitions().forEach(info -> {
+                    TopicPartition partition = new TopicPartition(name, info.partition());
+                    if (!ends.containsKey(partition) || !stable.containsKey(partition)) {
+                        incomplete.add(name);
+                    }
+                }));
         ends.keySet().removeIf(partition -> incomplete.contains(partition.topic()));
         watch.onEnds(ends, stable, askedMs, Pauses.nowMs());
         metadata = selected;
@@ -132,14 +133,14 @@ final class SourceReader {
             producersPace.run(2 * EVERY_MS, () -> producers = producers(users.written()));
         }
         SortedMap<String, List<String>> written = new TreeMap<>();
-        SortedMap<String, Long> quietSeconds = new TreeMap<>();
+        SortedMap<String, Producers> paused = new TreeMap<>();
         users.written().forEach((topic, found) -> {
             written.put(topic, producers.getOrDefault(topic, List.of()));
             if (found.writes() == Writes.PAUSED) {
-                quietSeconds.put(topic, found.quietSeconds());
+                paused.put(topic, found);
             }
         });
-        return new Outcome.Users(written, users.groups(), watch.unstable(names), quietSeconds);
+        return new Outcome.Users(written, users.groups(), watch.unstable(names), paused);
     }
 
     /** By topic, the names of those that have recently written. */

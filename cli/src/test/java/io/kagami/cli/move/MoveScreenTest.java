@@ -12,6 +12,8 @@ import io.kagami.protocol.JsonText;
 import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.use.TopicUse.Producers;
+import io.kagami.protocol.use.TopicUse.Writes;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -22,6 +24,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
@@ -154,5 +158,32 @@ class MoveScreenTest {
 
         assertThat(code).isEqualTo(3);
         assertThat(((Map<?, ?>) JsonText.read(out.toString())).get("state")).isEqualTo("CAUGHT_UP");
+    }
+
+    private static Users silentFor(long remainingMs) {
+        return new Users(
+                new TreeMap<>(Map.of("t", List.of())),
+                List.of(),
+                new TreeMap<>(),
+                new TreeMap<>(Map.of("t", new Producers(Writes.PAUSED, 120_000, remainingMs))));
+    }
+
+    /** The numbers that two successive readings put on the screen. */
+    private List<String> figures(boolean live, BiConsumer<MoveScreen, Users> view) {
+        MoveScreen screen = screen(live, false);
+        view.accept(screen, silentFor(90_000));
+        view.accept(screen, silentFor(88_001));
+        return Pattern.compile("\\d{2,}")
+                .matcher(out.toString())
+                .results()
+                .map(MatchResult::group)
+                .toList();
+    }
+
+    @Test
+    void aSilenceCountsDownWithoutFloodingAPipeOrRedrawingThePrompt() {
+        assertThat(figures(true, MoveScreen::awaiting)).containsExactly("90", "89");
+        assertThat(figures(false, MoveScreen::awaiting)).containsExactly("90");
+        assertThat(figures(true, (screen, users) -> screen.caughtUp(1, users))).containsExactly("120");
     }
 }
