@@ -160,7 +160,8 @@ final class Finish {
                     || (ends.isEmpty() && source.topics().contains(topic))) {
                 throw new Refused("The end offsets of " + topic + " are not confirmed yet.");
             }
-            checkLateOffsets(topic, excess(receipts.get(topic), ends)).ifPresent(failures::add);
+            checkLateOffsets(receipts.get(topic), excess(receipts.get(topic), ends))
+                    .ifPresent(failures::add);
         }
         if (!handedOver.isEmpty()) {
             failures.addAll(compareGroups(handedOver));
@@ -175,7 +176,8 @@ final class Finish {
     }
 
     /** {@code --force} accepts only as many as an earlier command has reported. */
-    private Optional<Finding> checkLateOffsets(String name, long late) {
+    private Optional<Finding> checkLateOffsets(Receipt receipt, long late) {
+        String name = receipt.topic();
         MoveState.Topic topic = move.state().topics().get(name);
         Finding lack = Code.SOURCE_CHANGED.of(
                 name,
@@ -188,11 +190,29 @@ final class Finish {
             return Optional.empty();
         }
         move.change(name, before -> before.withLateOffsets(late));
-        return Optional.of(Code.SOURCE_CHANGED.of(
-                name,
-                lack.text()
+        return Optional.of(explained(
+                lack,
+                receipt,
+                source.watch().groups(),
+                GroupReader.read(move.target().wire(), group -> true)));
+    }
+
+    /** Adds the remedy, and the groups that have used the topic on either cluster since its receipt. */
+    static Finding explained(
+            Finding lack, Receipt receipt, GroupReader.Listing onSource, GroupReader.Listing onTarget) {
+        return Code.SOURCE_CHANGED.of(
+                lack.topic(),
+                lack.text() + usedBy(LateRecords.changedGroups(receipt, onSource), "source")
+                        + usedBy(LateRecords.changedGroups(receipt, onTarget), "target")
                         + ". Stop the producers on the source. --finish copies those records as long as no application has used the target's topic."
-                        + " Otherwise send them there yourself, and repeat the command with --finish --force"));
+                        + " Otherwise send them there yourself, and repeat the command with --finish --force");
+    }
+
+    private static String usedBy(List<String> groups, String cluster) {
+        return groups.isEmpty()
+                ? ""
+                : ". On the " + cluster + ", the groups " + Printable.list(groups, Printable::of, 10)
+                        + " have members, or other offsets than at the finish";
     }
 
     /** The offsets of the receipt's topic that lie beyond it. */

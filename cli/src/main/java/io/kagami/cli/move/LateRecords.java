@@ -44,12 +44,20 @@ final class LateRecords {
 
     /** Whether no group of the target has members for the topic, or other offsets than the handover has given it. */
     static boolean isUnread(Receipt receipt, GroupReader.Listing onTarget) {
+        return changedGroups(receipt, onTarget).isEmpty();
+    }
+
+    /** The groups of a cluster that have members for the topic, or other offsets than its receipt. */
+    static List<String> changedGroups(Receipt receipt, GroupReader.Listing listing) {
         Map<String, Map<TopicPartition, Long>> given = new HashMap<>();
-        receipt.groups().forEach(row -> given.computeIfAbsent(row.group(), any -> new HashMap<>())
-                .put(new TopicPartition(receipt.topic(), row.partition()), row.offset()));
-        return onTarget.within(List.of(receipt.topic())).entrySet().stream()
-                .allMatch(group -> group.getValue().active().isEmpty()
-                        && group.getValue().offsets().equals(given.get(group.getKey())));
+        receipt.groups()
+                .forEach(row -> given.computeIfAbsent(row.group(), any -> new HashMap<>())
+                        .put(new TopicPartition(receipt.topic(), row.partition()), row.offset()));
+        return listing.within(List.of(receipt.topic())).entrySet().stream()
+                .filter(group -> !group.getValue().active().isEmpty()
+                        || !group.getValue().offsets().equals(given.get(group.getKey())))
+                .map(Map.Entry::getKey)
+                .toList();
     }
 
     /** Takes topics that were just found back into the copy. */
@@ -58,8 +66,10 @@ final class LateRecords {
                 .say("The source has received further records for " + TopicNotes.names(topics)
                         + ", which are copied now. Do not start the applications on the target yet.");
         new TargetCopies(move).onEnded(topics);
-        topics.forEach(topic -> move.change(topic, before -> before.withLateOffsets(0)
-                .in(before.stage() == Stage.COPYING ? Stage.COPYING : Stage.REOPENED)));
+        topics.forEach(topic -> move.change(
+                topic,
+                before -> before.withLateOffsets(0)
+                        .in(before.stage() == Stage.COPYING ? Stage.COPYING : Stage.REOPENED)));
         move.writeReceipt(List.of());
         move.warn(Finding.failures(move.relay().endPush(topics, true), topics));
     }

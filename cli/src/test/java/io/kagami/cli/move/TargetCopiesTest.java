@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
@@ -114,6 +115,27 @@ class TargetCopiesTest {
                         Samples.receipt("t", 1, 10, "billing"),
                         new GroupReader.Listing(new TreeMap<>(Map.of(group, found)), Set.of())))
                 .isEqualTo(unread);
+    }
+
+    private static GroupReader.Listing groupsAt(Map<String, Long> offsets) {
+        SortedMap<String, GroupReader.Group> groups = new TreeMap<>();
+        offsets.forEach((name, offset) ->
+                groups.put(name, new GroupReader.Group(Map.of(new TopicPartition("t", 0), offset), Set.of(), false)));
+        return new GroupReader.Listing(groups, Set.of());
+    }
+
+    @Test
+    void lateRecordsAreReportedWithTheGroupsThatHaveChangedOnEitherCluster() {
+        Finding finding = Finish.explained(
+                Finding.Code.SOURCE_CHANGED.of("t", ""),
+                Samples.receipt("t", 1, 10, "auditing", "billing", "shipping"),
+                groupsAt(Map.of("auditing", 10L, "billing", 11L, "shipping", 10L)),
+                groupsAt(Map.of("auditing", 10L, "billing", 10L, "shipping", 12L)));
+
+        assertThat(finding.text())
+                .containsOnlyOnce("billing")
+                .containsOnlyOnce("shipping")
+                .doesNotContain("auditing");
     }
 
     @Test
