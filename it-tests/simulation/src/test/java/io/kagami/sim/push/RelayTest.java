@@ -8,8 +8,10 @@ import static io.kagami.sim.push.RelayWorld.COMMAND_MS;
 import static io.kagami.sim.push.RelayWorld.GROUP;
 import static io.kagami.sim.push.RelayWorld.simulate;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.kagami.mirror.core.Permit;
+import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.mirror.Operator;
 import io.kagami.sim.source.SourceLog;
@@ -69,6 +71,32 @@ class RelayTest {
 
             ok(world.to.handOver(TOPIC, COMMAND_MS, Permit.FORCE));
             assertThat(world.offsetOnNext()).isEqualTo(3);
+        });
+    }
+
+    @Test
+    void aTrialCommitIsReportedOnlyForItsTopicAndHoldsBackTheOthers() {
+        simulate(1, world -> {
+            String both = TOPIC + ",t1";
+            world.source.create("t1", 1);
+            world.source.produce(world.source.log("t1", 0), 3);
+            world.relay();
+            ok(world.to.push("t1"));
+            world.source.groups.commit(GROUP, TOPIC, 0, 3, -1);
+            world.source.groups.commit(GROUP, "t1", 0, 1, -1);
+            world.next.groups.commit(GROUP, TOPIC, 0, 7, -1);
+            ok(world.from.drain(both, COMMAND_MS));
+
+            assertThat(world.to.handOver(both, COMMAND_MS).topics())
+                    .extracting(TopicResult::topic, result -> codes(result.causes()))
+                    .containsExactlyInAnyOrder(
+                            tuple(TOPIC, List.of(StatusCode.HANDOVER_TRIAL_COMMITS)),
+                            tuple("t1", List.of(StatusCode.HANDOVER_CANCELLED)));
+
+            assertThat(ok(world.to.handOver(both, COMMAND_MS, Permit.FORCE)).topics())
+                    .filteredOn(result -> codes(result.causes()).contains(StatusCode.HANDOVER_TRIAL_COMMITS))
+                    .extracting(TopicResult::topic)
+                    .containsExactly(TOPIC);
         });
     }
 

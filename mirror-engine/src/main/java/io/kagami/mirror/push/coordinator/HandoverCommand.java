@@ -136,21 +136,30 @@ final class HandoverCommand implements Runnable {
         // An undo returns the topic to the cluster whose ACLs it had.
         boolean undo = operation.request().selection().permits().contains(Permit.UNDO);
         return peers.flow()
-                .each(open, PushPeers.TOPICS_AT_ONCE, topic -> peers.flow()
-                        .retry(Math.min(PushPeers.RETRY_MS, operation.request().timeoutMs()), () -> checkConfigs(topic))
-                        .exceptionally(failure -> {
-                            refusals.add(PushResults.refused(
-                                    topic.name(),
-                                    Causes.of(failure) instanceof Halt halt
-                                            ? halt.notice()
-                                            : StatusCode.HANDOVER_CANCELLED
-                                                    .of()
-                                                    .with("reason", Texts.reason(failure))));
-                            return null;
-                        }))
+                .each(
+                        open,
+                        PushPeers.TOPICS_AT_ONCE,
+                        topic -> peers.flow()
+                                .retry(
+                                        Math.min(
+                                                PushPeers.RETRY_MS,
+                                                operation.request().timeoutMs()),
+                                        () -> checkConfigs(topic))
+                                .exceptionally(failure -> {
+                                    refusals.add(PushResults.refused(
+                                            topic.name(),
+                                            Causes.of(failure) instanceof Halt halt
+                                                    ? halt.notice()
+                                                    : StatusCode.HANDOVER_CANCELLED
+                                                            .of()
+                                                            .with("reason", Texts.reason(failure))));
+                                    return null;
+                                }))
                 .thenCompose(checked -> refuseUnlessForced(groups::missingAcls))
                 .thenCompose(checked -> refuseUnlessForced(groups::otherTypes))
-                .thenCompose(checked -> refuseUnlessForced(groups::trialCommits))
+                .thenCompose(checked -> refusals.isEmpty()
+                        ? groups.trialCommits().thenAccept(this::onTrialCommits)
+                        : completedFuture(null))
                 .thenCompose(checked -> refuseUnlessForced(this::compactionGap))
                 .thenCompose(checked -> undo ? completedFuture(null) : refuseUnlessForced(access::exposure))
                 .thenCompose(checked -> refusals.isEmpty() ? access.differences() : completedFuture(List.<Notice>of()))
@@ -172,6 +181,16 @@ final class HandoverCommand implements Runnable {
                     }
                     found.ifPresent(operation::warn);
                 });
+    }
+
+    private void onTrialCommits(Map<String, Notice> byTopic) {
+        byTopic.forEach((topic, notice) -> {
+            if (force) {
+                notices.get(topic).add(notice);
+            } else {
+                refusals.add(PushResults.refused(topic, notice));
+            }
+        });
     }
 
     private CompletableFuture<Optional<Notice>> compactionGap() {
@@ -227,9 +246,11 @@ final class HandoverCommand implements Runnable {
 
     /** An application's topics must not end up on different clusters, so one refusal applies to all. */
     private Optional<Notice> cancellation() {
-        return refusals.stream().findFirst().map(first -> StatusCode.HANDOVER_CANCELLED
-                .of()
-                .with("reason", "the topics move together, and " + first.topic() + " is refused"));
+        return refusals.stream()
+                .findFirst()
+                .map(first -> StatusCode.HANDOVER_CANCELLED
+                        .of()
+                        .with("reason", "the topics move together, and " + first.topic() + " is refused"));
     }
 
     private void refuseOpen(List<Notice> causes) {
@@ -253,9 +274,13 @@ final class HandoverCommand implements Runnable {
                         notices.get(name).addAll(groups.notices(name));
                         noteOlderRecords(name, statuses);
                     });
-                    return peers.flow().each(open, 1, topic -> new HandoverRetention(peers, operation, topic)
-                            .removals(all.getOrDefault(topic.name(), List.of()))
-                            .thenAccept(count -> count.ifPresent(notices.get(topic.name())::add)));
+                    return peers.flow()
+                            .each(
+                                    open,
+                                    1,
+                                    topic -> new HandoverRetention(peers, operation, topic)
+                                            .removals(all.getOrDefault(topic.name(), List.of()))
+                                            .thenAccept(count -> count.ifPresent(notices.get(topic.name())::add)));
                 })
                 .thenApply(counted -> null);
     }
@@ -266,7 +291,12 @@ final class HandoverCommand implements Runnable {
         HandoverRun run =
                 new HandoverRun(peers, stages, operation, open, List.copyOf(decidedEarlier), groups, this::isStandby);
         return run.start(cancellation()).thenAccept(causes -> {
-            if (!causes.isEmpty()) {
+            if (causes.stream().anyMatch(cause -> cause.is(StatusCode.HANDOVER_TRIAL_COMMITS))) {
+                // A group has committed since the check.
+                onTrialCommits(groups.trials());
+                refuseOpen(cancellation().map(List::of).orElse(causes));
+                return;
+            } else if (!causes.isEmpty()) {
                 refuseOpen(causes);
                 return;
             }

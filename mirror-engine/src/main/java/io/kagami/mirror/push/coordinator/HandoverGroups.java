@@ -155,10 +155,10 @@ final class HandoverGroups {
                         .findAny());
     }
 
-    /** Names the groups that were tried on the target of a relay. Their real progress is on the source. */
-    CompletableFuture<Optional<Notice>> trialCommits() {
+    /** By topic, names the groups that were tried on the target of a relay. Their real progress is on the source. */
+    CompletableFuture<Map<String, Notice>> trialCommits() {
         if (topics.stream().noneMatch(peers::wasRelayed)) {
-            return completedFuture(Optional.empty());
+            return completedFuture(Map.of());
         }
         HandoverGroups probe = new HandoverGroups(peers, topics);
         return peers.flow()
@@ -166,12 +166,16 @@ final class HandoverGroups {
                 .thenApply(decided -> probe.trials());
     }
 
-    private Optional<Notice> trials() {
-        Set<String> groups = new TreeSet<>();
+    /** As {@link #trialCommits}, of those that {@link #commit} has found. */
+    Map<String, Notice> trials() {
+        Map<String, Notice> found = new TreeMap<>();
         topics.stream()
                 .filter(peers::wasRelayed)
-                .forEach(topic -> groups.addAll(outcome(topic).changed()));
-        return PushResults.naming(StatusCode.HANDOVER_TRIAL_COMMITS, groups).findAny();
+                .forEach(topic -> PushResults.naming(
+                                StatusCode.HANDOVER_TRIAL_COMMITS,
+                                outcome(topic).changed())
+                        .forEach(notice -> found.put(topic, notice)));
+        return found;
     }
 
     /**
@@ -231,7 +235,7 @@ final class HandoverGroups {
     /** A later attempt must tell these commits from those of somebody else. */
     private CompletableFuture<?> rememberCommits(Map<String, Standing> groups, BooleanSupplier current) {
         return decide(groups)
-                .thenRun(() -> trials().ifPresent(cause -> {
+                .thenRun(() -> trials().values().stream().findFirst().ifPresent(cause -> {
                     throw new Halt(cause);
                 }))
                 .thenCompose(decided -> peers.flow().each(intended.keySet(), PushPeers.TOPICS_AT_ONCE, name -> {
