@@ -13,6 +13,7 @@ import io.kagami.protocol.ClusterTopics;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.client.ClusterMetadata;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -274,9 +275,20 @@ final class Move implements AutoCloseable {
                 .toList();
         TargetCopies copies = new TargetCopies(move);
         List<String> own = request.force() ? List.of() : copies.own(pushed);
-        MirrorResponse response = relay().endPush(pushed, request.force());
-        List<Finding> failures = Finding.failures(response, pushed);
+        List<String> taken = request.force() ? List.of() : TargetCopies.writtenByOthers(pushed, relay().topics());
+        List<String> others =
+                pushed.stream().filter(Predicate.not(taken::contains)).toList();
+        MirrorResponse response = relay().endPush(others, request.force());
+        List<Finding> failures = new ArrayList<>(Finding.failures(response, others));
+        failures.addAll(Finding.failures(relay().endPush(taken, true), taken));
         move.warn(Finding.warnings(response));
+        move.warn(taken.stream()
+                .map(
+                        name -> Code.TARGET_TOPIC_USED.of(
+                                name,
+                                "the target's topic has records that this move has not written, so its configs stay as they are."
+                                        + " Unless another move finishes it, it keeps those of the copy, such as unlimited retention"))
+                .toList());
         List<String> ended = names.stream()
                 .filter(name -> failures.stream().noneMatch(failure -> name.equals(failure.topic())))
                 .toList();

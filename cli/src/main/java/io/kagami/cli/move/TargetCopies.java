@@ -118,6 +118,15 @@ record TargetCopies(MoveContext move) {
         return covered || failed || sourceLost ? Optional.of(covered) : Optional.empty();
     }
 
+    /** Those of the topics in which the node has found the records of somebody else, who may be a later move. It has looked by the end of {@link #own}. */
+    static List<String> writtenByOthers(List<String> names, Map<String, Relay.Topic> topics) {
+        return names.stream()
+                .filter(name -> topics.getOrDefault(name, Relay.Topic.ABSENT).failures().stream()
+                        .anyMatch(failure ->
+                                failure.is(StatusCode.PUSH_FOREIGN_WRITE) || failure.is(StatusCode.PUSH_DIFFERS)))
+                .toList();
+    }
+
     /** The refusals for the topics in which the target may have a record that the source lacks. */
     List<Finding> lastCopies(List<String> names) {
         Set<String> own = Set.copyOf(own(names));

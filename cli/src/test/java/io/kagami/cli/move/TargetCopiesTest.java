@@ -83,6 +83,18 @@ class TargetCopiesTest {
     }
 
     @Test
+    void onlyAForeignOrDifferentRecordShowsAnotherWriter() {
+        Map<String, Relay.Topic> topics = Map.of(
+                "foreign", pushed(PushState.FAILED, 10, StatusCode.PUSH_FOREIGN_WRITE.of(10)),
+                "longer", pushed(PushState.FAILED, 10, StatusCode.PUSH_DIFFERS.of(10, "its log continues")),
+                "stalled", pushed(PushState.FAILED, 10, StatusCode.PUSH_SWEEP_STALLED.of("no cleaner")),
+                "well", pushed(PushState.PUSHING, 10, null));
+
+        assertThat(TargetCopies.writtenByOthers(List.copyOf(topics.keySet()), topics))
+                .containsExactlyInAnyOrder("foreign", "longer");
+    }
+
+    @Test
     void anEndedCopyMustBeAsItWasLeft() {
         Written ended = new Written(OTHER, COPY, List.of(10L));
         assertThat(isOwn(COPY, 10, ended, Relay.Topic.ABSENT)).contains(true);

@@ -12,8 +12,11 @@ import io.kagami.mirror.push.core.PushProgress;
 import io.kagami.protocol.status.PushState;
 import io.kagami.protocol.status.StatusCode;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A node that only relays, and drops what the target has. */
 class BufferTest {
@@ -177,6 +180,38 @@ class BufferTest {
             world.mirror.run(5_000);
             ok(world.to.push(TOPIC));
             world.awaitRelayed();
+        });
+    }
+
+    /** A copy of the move's directory has finished it. */
+    @ParameterizedTest
+    @ValueSource(strings = {"99999999", "-1"})
+    void theEndOfAPushChangesNoConfigOfATopicThatHasBeenHandedOverWithoutIt(String retentionMs) {
+        simulate(world -> {
+            Map<String, String> finished = Map.of("retention.ms", retentionMs);
+            world.source.configs.put(TOPIC, finished);
+            world.next.create(TOPIC, RelayWorld.PARTITIONS);
+            world.next.configs.put(TOPIC, new TreeMap<>(Map.of("retention.ms", "5000000")));
+            world.relay();
+            world.next.configs.put(TOPIC, new TreeMap<>(finished));
+
+            ok(world.to.push(TOPIC, Permit.OFF));
+
+            assertThat(world.next.configs.get(TOPIC)).isEqualTo(finished);
+        });
+    }
+
+    @Test
+    void theEndOfARunningPushRestoresTheTargetsConfigs() {
+        simulate(world -> {
+            Map<String, String> original = Map.of("retention.ms", "5000000");
+            world.next.create(TOPIC, RelayWorld.PARTITIONS);
+            world.next.configs.put(TOPIC, new TreeMap<>(original));
+            world.relay();
+
+            ok(world.to.push(TOPIC, Permit.OFF));
+
+            assertThat(world.next.configs.get(TOPIC)).isEqualTo(original);
         });
     }
 }

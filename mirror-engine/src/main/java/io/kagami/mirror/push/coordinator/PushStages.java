@@ -203,10 +203,13 @@ final class PushStages {
     }
 
     private CompletableFuture<Void> restoreConfigs(PushedTopic topic) {
-        return unlessDeleted(
-                topic,
-                found -> apply(
-                        topic, found, configs -> peers.configChanges(topic).afterPush(configs)));
+        return unlessDeleted(topic, found -> apply(topic, found, configs -> afterPush(topic, configs)));
+    }
+
+    /** A move may have finished in another directory, whose final configs this one would take for those of its own interrupted handover. */
+    private Map<String, String> afterPush(PushedTopic topic, TargetConfigs configs) {
+        ConfigChanges changes = peers.configChanges(topic);
+        return peers.mirror().isBuffer() && !changes.hasPushOverride(configs) ? Map.of() : changes.afterPush(configs);
     }
 
     /** A topic that no broker has any more has no configs to change, and its partitions' leaders fail the push. One broker alone may have outdated metadata. */

@@ -62,6 +62,17 @@ public record ConfigChanges(PushConfigs push, List<String> remembered) {
         return changed;
     }
 
+    /** Whether the topic still has an override that the push has set, and that a handover would not leave. */
+    public boolean hasPushOverride(TargetConfigs now) {
+        return now.overrides().entrySet().stream()
+                .anyMatch(each -> isOwn(each.getKey(), each.getValue())
+                        && !each.getValue().equals(original().override(each.getKey()))
+                        && push.last()
+                                .carriedOver(each.getKey())
+                                .filter(value -> now.has(each.getKey(), value))
+                                .isEmpty());
+    }
+
     /** The changes that end a push without a handover. Kafka turns tiering off only by deleting the tiered records, so it stays. */
     public Map<String, String> afterPush(TargetConfigs now) {
         Map<String, String> changes = restore(now, key -> Optional.empty());
