@@ -227,6 +227,7 @@ final class Wording {
                 "the topic has not finished"
                         + (values.containsKey("reason") ? ": " + plain(value.apply("reason")) : "");
             case HANDOVER_PENDING -> "the target has not confirmed the last step: " + ofTarget(value.apply("reason"));
+            case PUSH_AWAITS_MIRROR -> "reading the source up to where the copy continues";
             case PUSH_RETRYING -> "the copy to the target is retried: " + ofTarget(value.apply("reason"));
             case PUSH_PENDING -> "the target's configs are not set yet: " + ofTarget(value.apply("reason"));
             case NO_SPACE, DRAIN_DISK_FULL -> "the disk of --dir is full";

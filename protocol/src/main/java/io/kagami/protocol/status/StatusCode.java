@@ -1429,6 +1429,7 @@ public enum StatusCode {
     PUSH_REJECTED(DIFFERS, "the target rejects the batch at offset {offset} with {error}< ({detail})>", Remedy.RECOVER),
     PUSH_UNREADABLE(DIFFERS, "the batch at offset {offset} cannot be pushed: {reason}", Remedy.RECOVER),
     PUSH_FENCING(DIFFERS, "waiting up to {seconds} s, because an unanswered write may still reach the target"),
+    PUSH_AWAITS_MIRROR(DIFFERS, "waiting until the mirror has the source's records up to the target's end offset"),
     PUSH_RETRYING(DIFFERS, "the push is retrying: {reason}"),
     PUSH_QUOTA(DIFFERS, "throttled by a quota of the target"),
     PUSH_OPEN_TRANSACTION(DIFFERS, "waiting for the transaction that is open at offset {offset}"),

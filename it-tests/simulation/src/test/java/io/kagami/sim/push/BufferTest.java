@@ -11,7 +11,9 @@ import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.push.core.PushProgress;
 import io.kagami.protocol.status.PushState;
 import io.kagami.protocol.status.StatusCode;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
@@ -212,6 +214,26 @@ class BufferTest {
             ok(world.to.push(TOPIC, Permit.OFF));
 
             assertThat(world.next.configs.get(TOPIC)).isEqualTo(original);
+        });
+    }
+
+    @Test
+    void aRestartIsNoRetryWhileTheSourceIsSlowerThanTheTarget() {
+        simulate(world -> {
+            world.relay();
+            world.mirror.await("the shutdown", world.simulated.nodes().get(0).stop()::isDone);
+            world.write();
+            world.source.longLink(300, 1e8, 1e8);
+            world.mirror.restartAll();
+
+            Set<StatusCode> notes = new HashSet<>();
+            assertThat(world.poll(() -> {
+                        world.pushed().forEach(row -> notes.addAll(RelayWorld.codes(row.notes())));
+                        return RelayWorld.ends(world.next).equals(RelayWorld.ends(world.source));
+                    }))
+                    .isTrue();
+
+            assertThat(notes).containsExactly(StatusCode.PUSH_AWAITS_MIRROR);
         });
     }
 }

@@ -312,10 +312,13 @@ final class PartitionPush {
         } else if (context.client().cluster().isWrongCluster() && error() == null) {
             fail(context.client().cluster().wrongCluster());
         } else {
-            Notice reason = StatusCode.PUSH_RETRYING.of(Texts.reason(cause));
-            log(retries == 0 ? LOG.atInfo() : LOG.atDebug(), reason).log("A push is retrying");
-            retrying = reason;
-            context.mirror().meters().push().retried();
+            if (cause instanceof TargetCheck.MirrorBehind) {
+                retrying = StatusCode.PUSH_AWAITS_MIRROR.of();
+            } else {
+                retrying = StatusCode.PUSH_RETRYING.of(Texts.reason(cause));
+                log(retries == 0 ? LOG.atInfo() : LOG.atDebug(), retrying).log("A push is retrying");
+                context.mirror().meters().push().retried();
+            }
             long delayMs = RetryPolicy.backoffMs(++retries, RETRY_INITIAL_MS, RETRY_MAX_MS, loop.jitter());
             retryAtMs = loop.elapsedMs() + delayMs;
             loop.after(delayMs, this::advance);

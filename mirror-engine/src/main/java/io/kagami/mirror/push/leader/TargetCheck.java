@@ -22,6 +22,15 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** Finds where a push may continue: the target's log must be at rest, and a prefix of this cluster's. Used on the mirror's loop only. */
 final class TargetCheck {
+    /** A relay's check must wait for its mirror, which is normal after a restart. */
+    static final class MirrorBehind extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        MirrorBehind() {
+            super(null, null, false, false);
+        }
+    }
+
     private final PushContext context;
     private final MirrorPartition id;
     private final PartitionName at;
@@ -142,7 +151,7 @@ final class TargetCheck {
     /** A crash can take the last records of a mirrored log. That is a difference only if the source has lost them too. */
     private void requireMirrored(TargetLog log, LeaderLog local) {
         if (local.source().startOffset() < 0) {
-            throw notYet("the partition's mirror has not reached its source yet");
+            throw new MirrorBehind();
         } else if (log.endOffset() > local.view().endOffset()) {
             long sourceEnd = local.source().endOffset();
             if (sourceEnd >= 0 && sourceEnd < log.endOffset()) {
@@ -151,7 +160,7 @@ final class TargetCheck {
             if (context.mirror().isBuffer()) {
                 context.mirror().buffer().need(id, log.endOffset());
             }
-            throw notYet("the mirror has not copied the target's last records again yet");
+            throw new MirrorBehind();
         }
     }
 
