@@ -20,7 +20,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import org.apache.kafka.common.TopicIdPartition;
+import org.apache.kafka.common.TopicPartition;
 
 /** Finds the kept ranges that salvage files have become. The stored ledger entries and people's notes still name the files. */
 public final class ImportedFiles {
@@ -61,7 +61,7 @@ public final class ImportedFiles {
         List<ListedEntry> saved = entries.stream()
                 .filter(listed -> listed.value().salvaged() != null)
                 .toList();
-        Map<TopicIdPartition, List<LedgerEntry>> byPartition =
+        Map<TopicPartition, List<LedgerEntry>> byPartition =
                 saved.stream().map(ListedEntry::value).collect(Collectors.groupingBy(ImportedFiles::partitionOf));
         try {
             for (ListedEntry listed : saved) {
@@ -80,8 +80,8 @@ public final class ImportedFiles {
         }
     }
 
-    private static TopicIdPartition partitionOf(LedgerEntry entry) {
-        return new TopicIdPartition(entry.topicId(), entry.partition(), entry.topic());
+    private static TopicPartition partitionOf(LedgerEntry entry) {
+        return new TopicPartition(entry.topic(), entry.partition());
     }
 
     /** Whether the other entry has saved some of the same offsets elsewhere. */
@@ -95,7 +95,7 @@ public final class ImportedFiles {
 
     /** The saved offsets can differ from the entry's own, as those before a retention gap do. */
     private static SalvageName nameOf(LedgerEntry entry) {
-        String path = entry.salvaged().path();
+        String path = String.valueOf(entry.salvaged().path());
         return entry.salvaged()
                 .keptId()
                 .map(id -> new SalvageName(id.fromOffset(), id.toOffset(), false, false))
