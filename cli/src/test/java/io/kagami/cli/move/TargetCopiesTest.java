@@ -2,6 +2,7 @@ package io.kagami.cli.move;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.cli.move.Finding.Fix;
 import io.kagami.cli.move.MoveState.Written;
 import io.kagami.cli.move.TargetCopies.Logs;
 import io.kagami.protocol.ledger.Receipt;
@@ -12,12 +13,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class TargetCopiesTest {
     private static final Uuid COPY = new Uuid(1, 1);
@@ -64,6 +67,33 @@ class TargetCopiesTest {
         assertThat(isOwn(COPY, 11, RUNNING, stalled)).contains(false);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"TOPIC_DELETED", "TOPIC_RECREATED"})
+    void noComparisonIsAwaitedOnceTheSourcesTopicIsLost(String code) {
+        Relay.Topic lost = new Relay.Topic(
+                false,
+                List.of(Samples.row("FAILED", 0, 10, new Notice(code, Map.of()))),
+                PushState.PUSHING.name(),
+                List.of(Samples.row(PushState.CHECKING.name(), 0, 10, null)),
+                List.of());
+
+        assertThat(isOwn(COPY, 10, RUNNING, lost)).contains(true);
+        assertThat(isOwn(COPY, 11, RUNNING, lost)).contains(false);
+        assertThat(isOwn(COPY, 10, Written.UNKNOWN, lost)).contains(false);
+    }
+
+    @Test
+    void onlyAForeignOrDifferentRecordShowsAnotherWriter() {
+        Map<String, Relay.Topic> topics = Map.of(
+                "foreign", pushed(PushState.FAILED, 10, StatusCode.PUSH_FOREIGN_WRITE.of(10)),
+                "longer", pushed(PushState.FAILED, 10, StatusCode.PUSH_DIFFERS.of(10, "its log continues")),
+                "stalled", pushed(PushState.FAILED, 10, StatusCode.PUSH_SWEEP_STALLED.of("no cleaner")),
+                "well", pushed(PushState.PUSHING, 10, null));
+
+        assertThat(TargetCopies.writtenByOthers(List.copyOf(topics.keySet()), topics))
+                .containsExactlyInAnyOrder("foreign", "longer");
+    }
+
     @Test
     void anEndedCopyMustBeAsItWasLeft() {
         Written ended = new Written(OTHER, COPY, List.of(10L));
@@ -97,6 +127,37 @@ class TargetCopiesTest {
                         Samples.receipt("t", 1, 10, "billing"),
                         new GroupReader.Listing(new TreeMap<>(Map.of(group, found)), Set.of())))
                 .isEqualTo(unread);
+    }
+
+    private static GroupReader.Listing groupsAt(Map<String, Long> offsets) {
+        SortedMap<String, GroupReader.Group> groups = new TreeMap<>();
+        offsets.forEach((name, offset) ->
+                groups.put(name, new GroupReader.Group(Map.of(new TopicPartition("t", 0), offset), Set.of(), false)));
+        return new GroupReader.Listing(groups, Set.of());
+    }
+
+    @Test
+    void lateRecordsAreReportedWithTheGroupsThatHaveChangedOnEitherCluster() {
+        Finding finding = Finish.explained(
+                Finding.Code.SOURCE_CHANGED.of("t", ""),
+                Samples.receipt("t", 1, 10, "auditing", "billing", "shipping"),
+                groupsAt(Map.of("auditing", 10L, "billing", 11L, "shipping", 10L)),
+                groupsAt(Map.of("auditing", 10L, "billing", 10L, "shipping", 12L)));
+
+        assertThat(finding.text())
+                .containsOnlyOnce("billing")
+                .containsOnlyOnce("shipping")
+                .doesNotContain("auditing");
+    }
+
+    @Test
+    void anAbandonedTopicIsOfferedANewCopyOnlyIfTheSourceHasIt() {
+        assertThat(StartOver.ofAbandoned("t", RUNNING, Optional.of(OTHER)).fix())
+                .isEqualTo(Fix.START_OVER);
+        assertThat(StartOver.ofAbandoned("t", RUNNING, Optional.of(new Uuid(3, 3)))
+                        .fix())
+                .isEqualTo(Fix.SAVE_AND_START_OVER);
+        assertThat(StartOver.ofAbandoned("t", RUNNING, Optional.empty()).fix()).isEqualTo(Fix.NONE);
     }
 
     @Test
