@@ -42,10 +42,11 @@ public enum Remedy {
             "failover NAME --topics TOPICS"),
     DECIDE_ON_PREDECESSOR(
             "If that was a mistake, " + UndoAdvice.FOR_TOPICS.offer(),
-            new Destructive("If it was intended, run `kagami mirrors accept NAME --topics TOPICS`", "deletes the old topic"),
+            new Destructive(
+                    "If it was intended, run `kagami mirrors accept NAME --topics TOPICS`", "deletes the old topic"),
             "kept NAME --topics TOPICS"),
     CORRECT_ADDRESS(
-"Correct DNS or bootstrap.servers and run `kagami mirrors recover NAME --topics all`, or create a new mirror for a new cluster",
+            "Correct DNS or bootstrap.servers and run `kagami mirrors recover NAME --topics all`, or create a new mirror for a new cluster",
             "recover NAME --topics TOPICS"),
     COMPARE_AGAIN(
             "Run `kagami mirrors recover NAME --topics TOPICS` to compare the logs by their current epochs",

@@ -242,7 +242,7 @@ public enum StatusCode {
     PREDECESSOR_KEPT(
             DIFFERS,
             "the source has recreated the topic, so a failover gives the applications only the new one; the old one is kept",
-Remedy.DECIDE_ON_PREDECESSOR),
+            Remedy.DECIDE_ON_PREDECESSOR),
     SOURCE_OFFSET_DECREASED(
             DIFFERS,
             "the topic was recreated on the source: its {bound} offset decreased from {previous} to {offset} in leader epoch {epoch}",

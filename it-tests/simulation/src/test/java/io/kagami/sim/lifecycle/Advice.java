@@ -85,7 +85,7 @@ enum Advice {
             case RESTORE_INSTEAD, NAME_TO_RESTORE, TAKE_BACK -> List.of(RESTORE);
             case RESTORE_OR_EXCLUDE -> List.of(SALVAGE, RESTORE);
             case SALVAGE_TAIL, MOVE_PRODUCERS, SALVAGE_SCHEMAS_FIRST -> List.of(SALVAGE);
-            case STOP_TOPIC, DELETE_KEPT_RECORDS -> List.of(UNDO, ACCEPT);
+            case STOP_TOPIC, DELETE_KEPT_RECORDS, DECIDE_ON_PREDECESSOR -> List.of(UNDO, ACCEPT);
             case ACCEPT_GAP -> List.of(UNDO);
             case REPLACE_TOPIC -> List.of(UNDO, ACCEPT, DELETE_TOPIC);
             case STOP_CONSUMERS -> List.of(ADD_FORCE);

@@ -111,7 +111,7 @@ final class UndoRun {
         return Flow.attempt(unit::run).handle((done, failure) -> {
             List<TopicResult> results = results(names, Map.of(), failure == null ? null : Causes.of(failure));
             running.remove(unit);
-progress = unit.progress();
+            progress = unit.progress();
             if (names.stream().allMatch(this::isDone)) {
                 finished.addAll(names);
                 onFinished.accept(names);
