@@ -13,8 +13,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The topic names that must not be created automatically. One that a running mirror would discover, or is replacing after a recreation on the source, would block the mirror topic. While writes are forwarded, any name
- * may be a source topic of a moved application, whose records would be split between the clusters. Thread-safe.
+ * The topic names that must not be created automatically. One that a running mirror would discover, or is replacing after a recreation on the source, would block the mirror topic.
+ * While writes are forwarded, any name may be a source topic of a moved application, whose records would be split between the clusters. Thread-safe.
  */
 final class AwaitedTopics {
     /** The compiled filters of the image with this index. */

@@ -105,7 +105,7 @@ record SavedItems(LocalCluster cluster, SavedRanges saved, LossLedger ledger) {
                     file.topicId(),
                     cause,
                     Amount.ofOffsets(Math.max(0, file.toOffset() - file.fromOffset()), file.bytes()),
-                    cause.isPurge() && !isAcknowledged(entries),
+                    cause == Cause.UNREAD_DELETED && !isAcknowledged(entries),
                     FileRules.mayExpire(cause, isAcknowledged(entries)),
                     null,
                     null);

@@ -77,7 +77,7 @@ public record KeptItem(
 
         /** Whether an undo can put such records back below the log's start. */
         public boolean isPurge() {
-            return this == UNREAD_DELETED || this == PURGED;
+            return this == UNREAD_DELETED || this == PURGED || this == BEFORE_GAP;
         }
 
         /** Whether such records can be in the topic's log. */

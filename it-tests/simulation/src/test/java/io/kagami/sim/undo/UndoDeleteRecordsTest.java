@@ -163,6 +163,36 @@ class UndoDeleteRecordsTest {
     }
 
     @Test
+    void aPurgeThatHasOvertakenTheMirrorReturnsWhatWasCopied() {
+        UndoWorld.simulate(1, world -> {
+            world.mirrorTopic(Map.of());
+            var copied = world.onSource(0);
+            world.source.groups.committed.clear();
+            world.mirror.run(SYNCS_MS);
+            ok(world.mirror.operator.pause(TOPIC));
+            world.write(0, 4);
+            world.source.groups.commit(GROUP, TOPIC, 0, world.log(0).end, -1);
+            world.log(0).trim(world.log(0).end);
+            world.write(0, 2);
+            var later = world.onSource(0);
+            ok(world.mirror.operator.resume(TOPIC));
+            world.settle();
+            assertThat(world.mirror.operator.kept(TOPIC).items())
+                    .singleElement()
+                    .matches(item -> item.cause() == KeptItem.Cause.BEFORE_GAP && item.undoable());
+
+            ok(world.undo());
+
+            assertThat(world.onSource(0))
+                    .containsAllEntriesOf(copied)
+                    .containsAllEntriesOf(later)
+                    .hasSize(copied.size() + later.size());
+            world.requireStandby();
+            assertThat(world.simulated.kept().ranges()).isEmpty();
+        });
+    }
+
+    @Test
     void thePreviewNamesThePartitionsWhosePurgeWasAccepted() {
         UndoWorld.simulate(1, world -> {
             world.mirrorTopic(Map.of());
