@@ -219,7 +219,7 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
         } else if (verdict instanceof BatchRules.Verdict.Append append) {
             ByteBuffer valid = batches.slice(batches.position(), append.bytes());
             Optional<Failure> lost =
-                    mirror.pushes().retained().pending(part.id()).flatMap(copy -> copy.replacedBy(valid));
+                    mirror.pushes().retained().pending(part.id()).flatMap(copy -> copy.lossIn(valid, expected));
             if (lost.isPresent()) {
                 part.owner().failed(lost.get());
             } else if (append.restartAt() >= 0 && replacesDeletedRecord(part, valid)) {
@@ -278,8 +278,9 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
             long base = verdict.restartAt();
             Removal ofNothing =
                     Removal.restartAt(base, Removal.Reason.SOURCE_START).announcedUpTo(0);
-            append = mirror.local().remove(part.id(), ofNothing).thenCompose(moved -> mirror.local()
-                    .appendMirrored(part.id(), base, good));
+            append = mirror.local()
+                    .remove(part.id(), ofNothing)
+                    .thenCompose(moved -> mirror.local().appendMirrored(part.id(), base, good));
         } else {
             from.move(
                     part,

@@ -77,8 +77,13 @@ public record CopyBack(
         return original.compacted() && highWatermark < endOffset() ? 0 : highWatermark;
     }
 
-    /** The failure if one of these verified batches has taken the place of handed-over records. */
-    public Optional<Failure> replacedBy(ByteBuffer batches) {
+    /**
+     * The failure if one of these verified batches has taken the place of handed-over records, or if the source has compacted such records.
+     *
+     * @param expectedOffset the end of the batches before them
+     */
+    public Optional<Failure> lossIn(ByteBuffer batches, long expectedOffset) {
+        long next = expectedOffset;
         for (int at = batches.position(); at < batches.limit(); at += BatchHeader.sizeInBytes(batches, at)) {
             long offset = BatchHeader.baseOffset(batches, at);
             boolean later = pushed.leaderEpoch() >= 0 && BatchHeader.leaderEpoch(batches, at) > pushed.leaderEpoch();
@@ -89,6 +94,16 @@ public record CopyBack(
             if (offset < endOffset() && (later || foreign)) {
                 return Optional.of(lostFrom(offset));
             }
+            long end = BatchHeader.lastOffset(batches, at) + 1;
+            if (BatchHeader.magic(batches, at) >= 2) {
+                boolean thinned = BatchHeader.recordCount(batches, at) < end - offset;
+                long missing = Math.max(pushed.firstOffset(), next);
+                // A push fills every offset of a log that is not compacted.
+                if (!original.compacted() && missing < Math.min(endOffset(), thinned ? end : offset)) {
+                    return Optional.of(lostFrom(missing));
+                }
+            }
+            next = end;
         }
         return Optional.empty();
     }
