@@ -9,8 +9,10 @@ import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.status.CutStatus;
+import io.kagami.protocol.status.KeptItem;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.sim.bucket.KeptSurvival;
 import io.kagami.sim.bucket.Recovered;
 import io.kagami.sim.bucket.SimBucket;
 import io.kagami.sim.client.ReadCommitted;
@@ -269,17 +271,51 @@ class ConsistentFailoverTest {
         return records.stream().collect(Collectors.toMap(Record::offset, SimpleRecord::new));
     }
 
+    private SimBucket startBackup() {
+        SimBucket bucket = new SimBucket(world.world);
+        world.world.nodes().forEach(node -> node.settings().putAll(SimBucket.settings(2_000, 600_000)));
+        world.crash(false);
+        return bucket;
+    }
+
+    @Test
+    @Tag("full")
+    void theRecordsBeyondTheCutOutlastEachDiskAndTheCluster() {
+        simulate(3, PipelineMix.steady(2, -1), () -> {
+            SimBucket bucket = startBackup();
+            startWithCut();
+            tangle(2);
+            SourceLog log = world.source.log(SHARED.topic(), SHARED.partition());
+            Map<Long, SimpleRecord> beyond = new HashMap<>();
+            TransactionalId later = transactions.register("later", 70_002, -1, 2);
+            later.initialize();
+            for (boolean commit : List.of(true, false, true)) {
+                SimpleRecord record = new SimpleRecord(world.source.env.wallMs(), Utils.utf8("at " + log.end));
+                if (commit) {
+                    beyond.put(log.end, record);
+                }
+                later.begin();
+                later.send(SHARED, log, record);
+                later.end(commit);
+                later.awaitCompletion();
+            }
+            world.run(3_000);
+
+            Operator.ok(world.operator.stop(ALL, Permit.CONSISTENT));
+
+            new KeptSurvival(world, SHARED.topic(), KeptItem.Cause.DISCARDED)
+                    .assertOutlastEachDiskAndTheCluster(bucket, beyond, 0);
+        });
+    }
+
     @Test
     void aRecoveryOfOneTopicReachesTheCutAndNamesTheOthers() {
         simulate(() -> {
-            Map<String, String> settings = SimBucket.settings(2_000, 600_000);
-            SimBucket bucket = new SimBucket(world.world);
-            world.world.nodes().forEach(node -> node.settings().putAll(settings));
-            world.crash(false);
+            SimBucket bucket = startBackup();
             startWithCut();
             tangle(2);
-            Recovered recovered =
-                    new Recovered(world.world, "drill", settings).open(bucket.awaitPoint(), "--topics", SHARED.topic());
+            Recovered recovered = new Recovered(world.world, "drill", SimBucket.settings(2_000, 600_000))
+                    .open(bucket.awaitPoint(), "--topics", SHARED.topic());
 
             world.operator.via(
                     recovered.node,

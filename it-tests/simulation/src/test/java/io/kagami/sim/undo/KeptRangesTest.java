@@ -7,20 +7,21 @@ import static io.kagami.sim.undo.UndoWorld.SYNCS_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.kagami.broker.bucket.format.PointKey;
 import io.kagami.broker.metadata.core.KeptLogs;
 import io.kagami.broker.metadata.core.OwnTopics;
+import io.kagami.broker.metadata.core.PartitionImage;
 import io.kagami.mirror.core.Feature;
-import io.kagami.mirror.ports.KeptRange;
+import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.MirrorMessages.ListKeptRecordsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.status.KeptItem;
 import io.kagami.protocol.status.KeptItem.Cause;
 import io.kagami.protocol.status.StatusCode;
-import io.kagami.sim.bucket.Recovered;
-import io.kagami.sim.bucket.SimBucket;
-import io.kagami.sim.client.ReadCommitted;
+import io.kagami.sim.bucket.KeptSurvival;
+import io.kagami.sim.disk.DiskCall;
 import io.kagami.sim.fault.Health;
+import io.kagami.sim.mirror.KeptReader;
+import io.kagami.sim.source.Cleaner;
 import io.kagami.sim.world.KeptCopies;
 import io.kagami.sim.world.Node;
 import io.kagami.sim.world.NodeFiles;
@@ -32,6 +33,7 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Tag;
@@ -79,6 +81,16 @@ class KeptRangesTest {
                 ok(world.mirror.operator.restore(TOPIC));
                 yield written;
             }
+            case TAIL -> {
+                ok(world.mirror.operator.stop(TOPIC));
+                for (boolean commit : List.of(true, false)) {
+                    world.log(0).appendTransactional(900);
+                    world.write(0, 2);
+                    world.log(0).endTransaction(900, commit);
+                }
+                ok(world.mirror.operator.salvage(TOPIC));
+                yield world.onSource(0).tailMap(end, true);
+            }
             default -> {
                 loseDuringCopyBack(world);
                 yield before;
@@ -110,58 +122,24 @@ class KeptRangesTest {
     }
 
     private static Map<Long, SimpleRecord> on(UndoWorld world, Node node, Cause cause) {
-        KeptCopies kept = world.simulated.kept();
-        Map<Long, SimpleRecord> records = new TreeMap<>();
-        for (KeptRange range : kept.rangesOf(TOPIC)) {
-            if (range.cause() == cause && range.origin().partition() == 0) {
-                ReadCommitted.visible(kept.onNode(node, range).orElse(List.of())).stream()
-                        .filter(record -> range.fromOffset() <= record.offset() && record.offset() < range.toOffset())
-                        .forEach(record -> records.put(record.offset(), new SimpleRecord(record)));
-            }
-        }
-        return records;
+        return new KeptSurvival(world.mirror, TOPIC, cause).on(node);
     }
 
     private static long listed(UndoWorld world, Cause cause) {
-        List<KeptItem> rows = world.mirror.operator.kept(TOPIC).items().stream()
-                .filter(item -> item.cause() == cause)
-                .toList();
-        assertThat(rows).singleElement().matches(KeptItem::exact);
-        return rows.getFirst().records();
-    }
-
-    private static void loseDisk(UndoWorld world, Node node) {
-        world.mirror.kill(node, true);
-        node.data().wipe();
-        node.start();
-        Health.awaitRecovery(world.simulated);
+        return new KeptSurvival(world.mirror, TOPIC, cause).listed();
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"PURGED", "UNREAD_DELETED", "UNDONE", "DISCARDED", "HANDOVER"})
+    @EnumSource(names = {"PURGED", "UNREAD_DELETED", "UNDONE", "DISCARDED", "TAIL", "HANDOVER"})
     void theyOutlastEachDiskAndTheCluster(Cause cause) {
         UndoWorld.withBackup(3, world -> {
             world.mirrorTopic(Map.of());
             long other = cause == Cause.HANDOVER ? world.onSource(1).size() : 0;
             Map<Long, SimpleRecord> expected = new TreeMap<>(keep(world, cause));
             world.mirror.run(SYNCS_MS);
-            assertThat(expected).isNotEmpty();
 
-            for (Node node : world.simulated.nodes()) {
-                assertThat(listed(world, cause)).isEqualTo(expected.size() + other);
-                loseDisk(world, node);
-            }
-            world.simulated
-                    .nodes()
-                    .forEach(node -> assertThat(on(world, node, cause)).isEqualTo(expected));
-
-            world.bucket.awaitPoint();
-            PointKey point = world.bucket.awaitPoint();
-            world.simulated.nodes().forEach(Node::kill);
-            Recovered copy = new Recovered(world.simulated, "copy", SimBucket.settings(2_000, 600_000)).open(point);
-            assertThat(on(world, copy.node, cause)).isEqualTo(expected);
-            world.mirror.operator.via(
-                    copy.node, () -> assertThat(listed(world, cause)).isEqualTo(expected.size() + other));
+            new KeptSurvival(world.mirror, TOPIC, cause)
+                    .assertOutlastEachDiskAndTheCluster(world.bucket, expected, other);
         });
     }
 
@@ -172,7 +150,7 @@ class KeptRangesTest {
             world.mirrorTopic(Map.of());
             var before = world.snapshot().records();
             keep(world, cause);
-            world.simulated.nodes().forEach(node -> loseDisk(world, node));
+            world.simulated.nodes().forEach(node -> KeptSurvival.loseDisk(world.mirror, node));
 
             MirrorResponse undone = ok(world.undo());
 
@@ -210,6 +188,32 @@ class KeptRangesTest {
             world.simulated
                     .nodes()
                     .forEach(node -> assertThat(on(world, node, Cause.PURGED)).isEqualTo(before));
+        });
+    }
+
+    @Test
+    void aCompactionOfRecordsThatAreNotMirroredBackYetFailsThePartitionAndAFailoverRestoresThem() {
+        UndoWorld.simulate(1, world -> {
+            world.mirrorTopic(Map.of());
+            IntStream.range(0, 3).forEach(value -> world.log(0).put(world.record("k0", "v")));
+            world.log(0).appendTransactional(900);
+            world.log(0).endTransaction(900, false);
+            world.write(0, 2);
+            world.settle();
+            Map<Long, SimpleRecord> before = world.onSource(0);
+            undoWithoutCopyBack(world);
+
+            world.source.logs(TOPIC).forEach(log -> log.hidden = 0);
+            world.source.configs.get(TOPIC).put("cleanup.policy", "compact");
+            Cleaner.compact(world.log(0), 0);
+            assertThat(world.onSource(0)).hasSizeLessThan(before.size());
+            world.mirror.run(SYNCS_MS);
+
+            assertThat(world.mirror.operator.status(TOPIC, 0).error().code())
+                    .isEqualTo(StatusCode.HANDOVER_LOST.name());
+            assertThat(listed(world, Cause.HANDOVER)).isEqualTo(before.size());
+            ok(world.mirror.operator.stop(TOPIC, Permit.FORCE));
+            assertThat(world.onKagami(0)).isEqualTo(before);
         });
     }
 
@@ -328,6 +332,119 @@ class KeptRangesTest {
                         .filteredOn(file -> NodeFiles.names(file) == 1)
                         .hasSize(1);
             }
+        });
+    }
+
+    private static List<SimpleRecord> readAll(UndoWorld world) {
+        KeptReader reader = new KeptReader(world.mirror.operator);
+        return reader.rangesOf(TOPIC).stream()
+                .flatMap(range -> reader.read(range).stream())
+                .map(SimpleRecord::new)
+                .toList();
+    }
+
+    private static PartitionImage logOfRange(UndoWorld world) {
+        return KeptLogs.topic(
+                        world.simulated.image(),
+                        world.simulated.kept().ranges().getFirst().name())
+                .orElseThrow()
+                .partition(0);
+    }
+
+    @Test
+    void otherRecordsAtTheSameOffsetsGetAnotherRange() {
+        UndoWorld.simulate(1, world -> {
+            world.mirrorTopic(Map.of());
+            Map<Long, SimpleRecord> first = keep(world, Cause.DISCARDED);
+            world.settle();
+            Map<Long, SimpleRecord> second = keep(world, Cause.DISCARDED);
+
+            assertThat(second).containsOnlyKeys(first.keySet());
+            assertThat(readAll(world)).hasSize(2).containsAll(first.values()).containsAll(second.values());
+        });
+    }
+
+    @Test
+    void aRangeGrowsOnlyWhenAllItsInSyncReplicasHaveTheRecords() {
+        UndoWorld.simulate(3, world -> {
+            world.mirrorTopic(Map.of());
+            purge(world, 10, world.log(0).end);
+            Node follower = world.simulated.nodes().stream()
+                    .filter(node -> node != world.mirror.leader(TOPIC, 0) && node != world.mirror.coordinator())
+                    .findFirst()
+                    .orElseThrow();
+
+            follower.data().hang(DiskCall::changes);
+            world.log(0).trim(20);
+            world.mirror.await(
+                    "the growth",
+                    () -> world.simulated.kept().ranges().getLast().toOffset() == 20);
+
+            assertThat(logOfRange(world).isr()).hasSize(2).doesNotContain(follower.id());
+            follower.data().repair();
+        });
+    }
+
+    @Test
+    void aPowerFailureAtTheEndOfAHandoversRangeLosesNothing() {
+        UndoWorld.simulate(3, world -> {
+            world.mirrorTopic(Map.of());
+            Map<Long, SimpleRecord> before = world.onSource(0);
+            undoWithoutCopyBack(world);
+            world.source.logs(TOPIC).forEach(log -> log.hidden = 0);
+            world.mirror.await(
+                    "the end of the ranges",
+                    () -> world.simulated.kept().ranges().isEmpty());
+
+            world.deleteOnSource();
+            world.mirror.crash(true);
+            Health.awaitRecovery(world.simulated);
+
+            assertThat(world.onKagami(0)).isEqualTo(before);
+        });
+    }
+
+    @Test
+    void aRangeFollowsAReassignmentOfItsOrigin() {
+        UndoWorld.simulate(3, world -> {
+            world.mirrorTopic(Map.of());
+            Map<Long, SimpleRecord> expected = keep(world, Cause.UNREAD_DELETED);
+
+            for (List<Integer> replicas : List.of(List.of(1, 2), List.of(2, 3))) {
+                world.applications.admin.reassign(new TopicPartition(TOPIC, 0), replicas);
+                world.mirror.await(
+                        "the move", () -> logOfRange(world).replicas().equals(replicas));
+            }
+
+            assertThat(on(world, world.simulated.node(3), Cause.UNREAD_DELETED)).isEqualTo(expected);
+        });
+    }
+
+    @Test
+    void theAcceptedPartOfARangeIsFreedAndTheRestIsCountedAgain() {
+        UndoWorld.simulate(1, world -> {
+            world.mirrorTopic(Map.of("segment.ms", "1000"));
+            long accepted = world.log(0).end;
+            world.log(0).appendTransactional(900);
+            world.log(0).endTransaction(900, false);
+            world.write(0, 6);
+            world.settle();
+            long end = world.log(0).end;
+            List<SimpleRecord> rest =
+                    List.copyOf(world.onSource(0).tailMap(accepted).values());
+            purge(world, accepted, end);
+            ListKeptRecordsResponse preview = world.mirror.operator.kept(TOPIC);
+            purge(world, end, end);
+
+            ok(world.mirror.operator.accept(TOPIC, preview));
+            world.mirror.run(5_000);
+
+            assertThat(listed(world, Cause.PURGED)).isEqualTo(rest.size());
+            assertThat(readAll(world)).isEqualTo(rest);
+            KeptCopies kept = world.simulated.kept();
+            assertThat(kept.onNode(world.simulated.node(1), kept.ranges().getFirst())
+                            .orElseThrow())
+                    .allMatch(batch -> batch.baseOffset() >= accepted);
         });
     }
 
