@@ -3,9 +3,12 @@ package io.kagami.sim.lifecycle;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.sync.configs.core.HeldRecords;
+import io.kagami.protocol.status.KeptItem;
+import io.kagami.protocol.status.ListedRange;
 import io.kagami.sim.client.ReadCommitted;
 import io.kagami.sim.client.Records;
 import io.kagami.sim.mirror.Applications;
+import io.kagami.sim.mirror.KeptReader;
 import io.kagami.sim.source.ManagedTopic;
 import io.kagami.sim.world.Invariant;
 import java.util.Arrays;
@@ -28,32 +31,32 @@ import org.apache.kafka.common.utils.Utils;
  *
  * <p>A record needs no count if configs that its source has had remove it, unless Kagami was holding it. The preview of a recreate counts nothing, so
  * the target may lose each record that Kagami or a salvage file has.
+ *
+ * <p>A record that leaves Kagami's log must be in a kept range, by {@link Invariant#KEPT_UNTIL_ACCEPTED}, until an accept has counted it.
  */
 final class AdviceAudit {
     /**
      * What a step has announced for the topic.
      *
      * @param counted how many records it may remove on Kagami
+     * @param accepted how many records it may take from the log and the kept ranges for good
      * @param endsHold whether it gives up the held records
      * @param recreates whether it deletes the source's topic
      * @param handsOver whether it gives the source Kagami's configs, so that the count applies there too
      * @param undoes whether it gives the source its earlier configs
      */
-    record Preview(long counted, boolean endsHold, boolean recreates, boolean handsOver, boolean undoes) {
-        static final Preview UNDO = new Preview(0, false, true, false, true);
+    record Preview(
+            long counted, long accepted, boolean endsHold, boolean recreates, boolean handsOver, boolean undoes) {
+        static final Preview UNDO = new Preview(0, 0, false, true, false, true);
 
-        static final Preview NOTHING = counting(0);
-        static final Preview EVERYTHING = counting(Long.MAX_VALUE);
+        static final Preview NOTHING = accepting(0, 0);
+        static final Preview EVERYTHING = accepting(Long.MAX_VALUE, Long.MAX_VALUE);
 
         /** For an event on the source, which Kagami may follow. {@link LastCopyAudit} judges those. */
-        static final Preview FOLLOWS_SOURCE = new Preview(0, true, false, false);
+        static final Preview FOLLOWS_SOURCE = new Preview(0, 0, true, false, false, false);
 
-        Preview(long counted, boolean endsHold, boolean recreates, boolean handsOver) {
-            this(counted, endsHold, recreates, handsOver, false);
-        }
-
-        static Preview counting(long counted) {
-            return new Preview(counted, false, false, false);
+        static Preview accepting(long counted, long accepted) {
+            return new Preview(counted, accepted, false, false, false, false);
         }
     }
 
@@ -83,7 +86,13 @@ final class AdviceAudit {
     /** The origin's configs when Kagami last followed it. A push changes the present ones. */
     private Map<String, String> intended;
 
+    /** The configs that Kagami may still have, because they changed during a step. Empty otherwise. */
+    private Map<String, String> superseded = Map.of();
+
     private boolean hasCompacted;
+    private boolean hadMistake;
+    private boolean mistakeInStep;
+    private List<Row> inRanges = List.of();
     private Map<String, String> kagamiConfigs = Map.of();
     private List<Row> onKagami = List.of();
     private List<Row> onOrigin = List.of();
@@ -100,7 +109,9 @@ final class AdviceAudit {
     }
 
     private static List<Row> rows(List<Record> records) {
+        // An interrupted undo or push can leave empty records at unused offsets.
         return records.stream()
+                .filter(record -> record.valueSize() > 0)
                 .map(record -> new Row(
                         record.offset(), record.timestamp(), Utils.utf8(record.key()), Utils.utf8(record.value())))
                 .toList();
@@ -127,9 +138,34 @@ final class AdviceAudit {
                         clients.records.offset(partition, Records.LATEST, IsolationLevel.READ_COMMITTED))));
     }
 
+    private List<Row> readRanges(Predicate<ListedRange> which) {
+        KeptReader reader = new KeptReader(origin.operator);
+        return clients.client.retry(
+                LifecycleWorld.PATIENCE_MS,
+                () -> reader.rangesOf(topic).stream()
+                        .filter(which)
+                        .flatMap(range -> rows(reader.read(range)).stream())
+                        .toList());
+    }
+
+    /** The origin's owner has removed records. */
+    void onMistake() {
+        hadMistake = true;
+        mistakeInStep = true;
+    }
+
+    /** The origin's owner has changed a config while a step runs. */
+    void onSuddenConfig() {
+        onMistake();
+        superseded = intended;
+        intended = origin.target.configs(topic);
+        hasCompacted |= compacts(intended);
+    }
+
     /** Must follow each write, config change or loss that the origin's own users cause, before its cleaner runs. */
     void onSourceChange() {
-        if (world.role(topic).followsSource()) {
+        if (world.role(topic).followsSource() && origin.log(topic) != null) {
+            superseded = Map.of();
             intended = origin.target.configs(topic);
             hasCompacted |= compacts(intended);
         }
@@ -140,10 +176,10 @@ final class AdviceAudit {
 
     private void markRemovable(List<Row> rows, List<Row> later) {
         for (Row row : rows) {
-            if (expires(intended, row)) {
+            if (expires(intended, row) || (!superseded.isEmpty() && expires(superseded, row))) {
                 expired.add(row.value());
             }
-            if (compacts(intended)
+            if ((compacts(intended) || compacts(superseded))
                     && later.stream()
                             .anyMatch(next ->
                                     next.offset() > row.offset() && next.key().equals(row.key()))) {
@@ -178,6 +214,7 @@ final class AdviceAudit {
         checkOtherSite(step);
         TopicImage image = world.mirror.topic(topic);
         List<Row> kagamiNow = image == null ? List.of() : consumeOnKagami();
+        List<Row> rangesNow = readRanges(range -> true);
         List<Row> originNow = rows(origin.consume(topic));
         checkRecords(step, "Kagami", kagamiNow);
         checkRecords(step, origin, originNow);
@@ -192,25 +229,46 @@ final class AdviceAudit {
         if (preview.undoes()) {
             // So does the retention that returns.
             Map<String, String> restored = origin.target.configs(topic);
-            Stream.concat(onKagami.stream(), onOrigin.stream())
+            Stream.of(onKagami, inRanges, onOrigin)
+                    .flatMap(List::stream)
                     .filter(row -> expires(restored, row))
                     .forEach(row -> expired.add(row.value()));
+            markRemovable(inRanges, kagamiNow);
         }
         markRemovable(onKagami, kagamiNow);
         markRemovable(onOrigin, originNow);
         markRemovable(kagamiNow, kagamiNow);
 
         HeldRecords held = preview.endsHold() ? HeldRecords.NONE : HeldRecords.marked(kagamiConfigs);
-        List<Row> removed = missing(onKagami, values(kagamiNow.stream()), row -> isRemovable(row, held));
+        List<Row> lost = missing(
+                Stream.concat(onKagami.stream(), inRanges.stream()).toList(),
+                values(Stream.concat(kagamiNow.stream(), rangesNow.stream())),
+                row -> isRemovable(row, held));
+        world.require(
+                values(lost.stream()).size() <= preview.accepted(),
+                Invariant.KEPT_UNTIL_ACCEPTED,
+                () -> "After " + step + ", nobody can read " + lost + " of " + topic + ", although only "
+                        + preview.accepted() + " were accepted. The topic had " + kagamiConfigs + ", and its source "
+                        + intended + ". The ranges are "
+                        + world.simulated.kept().rangesOf(topic));
+
+        // No preview counts what a mistake moves to a range.
+        List<Row> moved = hadMistake ? readRanges(range -> range.cause() != KeptItem.Cause.DISCARDED) : List.of();
+        List<Row> removed = missing(
+                onKagami, values(Stream.concat(kagamiNow.stream(), moved.stream())), row -> isRemovable(row, held));
         require(
                 step,
                 removed.size() <= preview.counted(),
                 () -> "Kagami has removed " + removed + ", although the preview counted " + preview.counted()
                         + ". The topic had " + kagamiConfigs + ", and its source " + intended);
 
-        Set<String> kept = preview.recreates() ? values(Stream.concat(kagamiNow.stream(), salvaged())) : Set.of();
-        List<Row> replacedOnOrigin =
-                missing(onOrigin, values(originNow.stream()), row -> isRemovable(row, HeldRecords.NONE));
+        Set<String> kept = preview.recreates()
+                ? values(Stream.of(kagamiNow.stream(), rangesNow.stream(), salvaged())
+                        .flatMap(rows -> rows))
+                : Set.of();
+        List<Row> replacedOnOrigin = mistakeInStep
+                ? List.of()
+                : missing(onOrigin, values(originNow.stream()), row -> isRemovable(row, HeldRecords.NONE));
         require(
                 step,
                 kept.containsAll(values(replacedOnOrigin.stream()))
@@ -226,6 +284,8 @@ final class AdviceAudit {
         }
 
         onKagami = kagamiNow;
+        inRanges = rangesNow;
+        mistakeInStep = false;
         kagamiConfigs = image == null ? Map.of() : image.configs();
         onSourceChange();
         return removed.size() + replacedOnOrigin.size();

@@ -2,12 +2,14 @@ package io.kagami.sim.lifecycle;
 
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.mirror.core.Phase;
+import io.kagami.sim.fault.Fault;
 import io.kagami.sim.fault.Faults;
 import io.kagami.sim.fault.Health;
 import io.kagami.sim.lifecycle.AdviceAudit.Preview;
 import io.kagami.sim.mirror.MirrorWorld;
 import io.kagami.sim.mirror.Operator;
 import io.kagami.sim.mirror.ReplicaLog;
+import io.kagami.sim.runtime.Scheduler;
 import io.kagami.sim.source.ManagedTopic;
 import io.kagami.sim.source.Source;
 import io.kagami.sim.source.SourceLog;
@@ -22,6 +24,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.apache.kafka.common.TopicPartition;
 
@@ -29,12 +32,14 @@ import org.apache.kafka.common.TopicPartition;
  * The seeds of the lifecycle swarm in which the {@link TrustingOperator} follows the guides. Two sources have the same names of topics and groups, and
  * Kagami copies each name from one of them. Their owners change the cleanup policy and the retention in both directions, and write old timestamps.
  *
- * <p>The steps run one at a time, so that the {@link AdviceAudit} can attribute each difference. The only faults on Kagami are kills.
+ * <p>The steps run one at a time, so that the {@link AdviceAudit} can attribute each difference. The only faults on Kagami are kills and lost
+ * disks. In odd seeds, the owners also purge, delete and recreate topics, and make any of their mistakes in the middle of a step.
  */
 final class AdviceSwarm {
     private static final int STEPS_WHILE_MIRRORED = 3;
     private static final int STEPS_AFTER_FAILOVER = 4;
     private static final int KILL_MS_MAX = 300;
+    private static final int STEP_RECORDS_MAX = 24;
     private static final List<String> ALL = List.of("all");
 
     /** A config sync, and then Kagami's retention and cleaner, have run by then. */
@@ -50,7 +55,10 @@ final class AdviceSwarm {
         RECREATE,
         RESTORE,
         SALVAGE,
-        ADD_TRUNCATE_LOCAL
+        ADD_TRUNCATE_LOCAL,
+        LOST_DISK,
+        MISTAKE_IN_STEP,
+        MISTAKE_IN_UNDO
     }
 
     private final LifecycleWorld world;
@@ -60,15 +68,20 @@ final class AdviceSwarm {
     private final List<AdviceAudit> audits = new ArrayList<>();
     private final TrustingOperator operator;
     private final Faults faults;
+    private final boolean careless;
 
-    private AdviceSwarm(LifecycleWorld world, Consumer<Reached> reached) {
+    private AdviceSwarm(LifecycleWorld world, boolean careless, Consumer<Reached> reached) {
         this.world = world;
+        this.careless = careless;
         this.random = world.random;
         this.reached = reached;
         this.faults = new Faults(world.simulated, Set.of());
-        this.operator = new TrustingOperator(world, this::take, advice -> List.of(Reached.values()).stream()
-                .filter(each -> each.name().equals(advice.name()))
-                .forEach(reached));
+        this.operator = new TrustingOperator(
+                world,
+                this::take,
+                advice -> List.of(Reached.values()).stream()
+                        .filter(each -> each.name().equals(advice.name()))
+                        .forEach(reached));
         List<String> topics = new ArrayList<>(Site.TOPICS);
         Collections.shuffle(topics, random);
         int first = 1 + random.nextInt(topics.size() - 1);
@@ -97,7 +110,8 @@ final class AdviceSwarm {
         return World.run(seed, simulated -> {
             Mix mix = Mix.drawMistakes(seed, simulated.scheduler().newRandom());
             simulated.describe(mix.nodes() + " nodes");
-            new AdviceSwarm(new LifecycleWorld(simulated, mix, outcome -> {}), reached).run(seed % 4 == 0 ? 2 : 1);
+            new AdviceSwarm(new LifecycleWorld(simulated, mix, outcome -> {}), seed % 2 == 1, reached)
+                    .run(seed % 4 == 0 ? 2 : 1);
         });
     }
 
@@ -149,12 +163,54 @@ final class AdviceSwarm {
             }
         }
         settle("the applications' work");
+        if (careless && random.nextBoolean()) {
+            removeRecords(Mix.pick(random, audits));
+            settle("a mistake");
+        }
+    }
+
+    private void removeRecords(AdviceAudit audit) {
+        if (audit.origin.log(audit.topic) != null) {
+            world.simulated.note("EVENT", audit.topic + " is " + audit.origin.removeRecords(audit.topic));
+            audit.onMistake();
+        }
+    }
+
+    /** Strikes a topic of the site that is in an undo, a copy-back or a failback, if there is one. Does not wait. */
+    private void blunder(Site site) {
+        List<AdviceAudit> own =
+                audits.stream().filter(audit -> audit.origin == site).toList();
+        AdviceAudit audit = own.stream().filter(this::isMoving).findAny().orElse(Mix.pick(random, own));
+        if (site.log(audit.topic) == null) {
+            return;
+        }
+        TopicImage topic = world.mirror.topic(audit.topic);
+        boolean undoing = isMoving(audit) && topic.role().lastStop().isUndo();
+        reached.accept(undoing ? Reached.MISTAKE_IN_UNDO : Reached.MISTAKE_IN_STEP);
+        if (random.nextInt(3) == 0 && (undoing || Role.of(topic).followsSource())) {
+            changeConfig(audit);
+            audit.onSuddenConfig();
+        } else {
+            removeRecords(audit);
+        }
+    }
+
+    private boolean isMoving(AdviceAudit audit) {
+        TopicImage topic = world.mirror.topic(audit.topic);
+        return topic != null
+                && (topic.stopping()
+                        || topic.role().isPushed()
+                        || topic.partition(0).mirroring().copiesBack());
     }
 
     private void reconfigure(AdviceAudit audit) {
+        changeConfig(audit);
+        audit.onSourceChange();
+    }
+
+    private void changeConfig(AdviceAudit audit) {
         String key = random.nextInt(4) > 0 ? ManagedTopic.POLICY : ManagedTopic.RETENTION_MS;
         world.simulated.note("EVENT", audit.topic + " gets " + key + "=" + audit.origin.change(audit.topic, key));
-        audit.onSourceChange();
     }
 
     /** The routine tasks of a standby. */
@@ -223,8 +279,17 @@ final class AdviceSwarm {
         if (random.nextInt(10) == 0) {
             Node victim = Mix.pick(random, world.simulated.nodes());
             world.source.env.after(random.nextInt(KILL_MS_MAX), () -> faults.kill(victim));
+        } else if (random.nextInt(5) == 0) {
+            world.source.env.after(random.nextInt(KILL_MS_MAX), this::loseDisk);
         }
+        CompletableFuture<Void> ended = new CompletableFuture<>();
+        boolean undoes = previews.values().stream().anyMatch(Preview::undoes);
+        var mistake = careless && random.nextInt(undoes ? 2 : 6) == 0
+                ? scheduleMistake(site, ended)
+                : CompletableFuture.completedFuture(null);
         world.attempt(requests);
+        ended.complete(null);
+        mistake.join();
         audits.forEach(audit -> audit.checkOtherSite(step + " in mirror " + site.mirror));
         awaitRest();
         for (AdviceAudit audit : audits) {
@@ -234,6 +299,28 @@ final class AdviceSwarm {
                 reached.accept(Reached.COUNTED_REMOVAL);
             }
         }
+    }
+
+    /** The fault budget may prevent it. */
+    private void loseDisk() {
+        faults.start(Fault.EMPTY_DISK);
+        world.source.env.after(1, () -> faults.budget().damaged().ifPresent(node -> reached.accept(Reached.LOST_DISK)));
+    }
+
+    /** The mistake follows some of the step's changes of the metadata, or else its end. */
+    private CompletableFuture<?> scheduleMistake(Site site, CompletableFuture<Void> ended) {
+        long index = world.mirror.auditor.image().index() + random.nextInt(STEP_RECORDS_MAX);
+        CompletableFuture<Void> made = new CompletableFuture<>();
+        Scheduler scheduler = world.simulated.scheduler();
+        scheduler.after(0, () -> {
+            scheduler.awaitUntil(LifecycleWorld.PATIENCE_MS, () -> {
+                world.mirror.auditor.audit();
+                return ended.isDone() || world.mirror.auditor.image().index() >= index;
+            });
+            blunder(site);
+            made.complete(null);
+        });
+        return made;
     }
 
     private void settle(String event) {

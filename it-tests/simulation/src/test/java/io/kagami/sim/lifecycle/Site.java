@@ -75,7 +75,7 @@ final class Site {
 
     /** Gives the cleanup policy or the retention another value, and returns it. */
     String change(String topic, String key) {
-        Map<String, String> configs = source.configs.get(topic);
+        Map<String, String> configs = source.configs.computeIfAbsent(topic, name -> new TreeMap<>());
         configs.put(
                 key,
                 Mix.pick(
@@ -84,6 +84,24 @@ final class Site {
                                 .filter(value -> !value.equals(configs.get(key)))
                                 .toList()));
         return configs.get(key);
+    }
+
+    /** The owner purges, deletes or recreates the topic, which must exist. A new topic has the same configs. Returns what was done. */
+    String removeRecords(String topic) {
+        int kind = random.nextInt(4);
+        if (kind < 2) {
+            log(topic).trim(log(topic).end - random.nextInt(3));
+            log(topic).trimEpochs();
+            return "purged";
+        }
+        Map<String, String> configs = new TreeMap<>(source.configs.getOrDefault(topic, Map.of()));
+        source.delete(topic);
+        if (kind == 2) {
+            return "deleted";
+        }
+        source.create(topic, 1);
+        source.configs.put(topic, configs);
+        return "recreated";
     }
 
     /** Half of the keys never recur. */

@@ -170,9 +170,16 @@ final class TrustingOperator {
                         .mapToLong(notice -> count(order, topic, notice))
                         .max()
                         .orElse(0),
+                notices.stream()
+                        .filter(notice ->
+                                notice.is(StatusCode.ACCEPT_REMOVES) || notice.is(StatusCode.ACCEPT_REMOVES_AT_MOST))
+                        .mapToLong(notice -> count(order, topic, notice))
+                        .max()
+                        .orElse(0),
                 false,
                 notices.stream().anyMatch(notice -> notice.is(StatusCode.PUSH_RECREATES)),
-                order.command() == Command.HANDOVER);
+                order.command() == Command.HANDOVER,
+                false);
     }
 
     private long count(Order order, String topic, Notice notice) {
@@ -214,32 +221,32 @@ final class TrustingOperator {
     private void accept(Site site, String topic) {
         Map<String, Preview> previews = new HashMap<>();
         steps.take(site, "the accept of " + topic, previews, () -> {
-            ListKeptRecordsResponse kept = site.operator.kept(topic);
-            List<KeptItem> inLog = kept.items().stream()
-                    .filter(item -> !Item.isSaved(item.ids().get(0)))
+            boolean all = world.random.nextBoolean();
+            List<KeptItem> rows = site.operator.kept(topic).items().stream()
+                    .filter(item -> all || isInLog(item))
                     .toList();
-            if (!inLog.isEmpty()) {
-                boolean deletes = inLog.stream()
-                        .anyMatch(item ->
-                                item.cause() == KeptItem.Cause.DELETED || item.cause() == KeptItem.Cause.RECREATED);
+            if (!rows.isEmpty()) {
                 previews.put(
                         topic,
-                        deletes
-                                ? Preview.EVERYTHING
-                                : new Preview(
-                                        inLog.stream()
-                                                .mapToLong(KeptItem::records)
-                                                .sum(),
-                                        false,
-                                        false,
-                                        false));
+                        Preview.accepting(
+                                records(rows.stream().filter(TrustingOperator::isInLog)), records(rows.stream())));
                 world.simulated.note(
                         "RESULT",
-                        kept + ": "
+                        rows + ": "
                                 + site.operator.accept(
-                                        topic, new ListKeptRecordsResponse((short) 0, null, inLog, List.of())));
+                                        topic, new ListKeptRecordsResponse((short) 0, null, rows, List.of())));
             }
         });
+    }
+
+    private static boolean isInLog(KeptItem item) {
+        return !Item.isSaved(item.ids().getFirst());
+    }
+
+    /** An unknown count stands for any. */
+    private static long records(Stream<KeptItem> rows) {
+        return rows.mapToLong(row -> row.records() < 0 ? Integer.MAX_VALUE : row.records())
+                .sum();
     }
 
     /** It may recreate the source's topic, and removes nothing on Kagami. */

@@ -1,15 +1,15 @@
 package io.kagami.sim.undo;
 
+import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import io.kagami.sim.client.ReadCommitted;
 import io.kagami.sim.client.Records;
-import io.kagami.sim.mirror.Applications;
+import io.kagami.sim.mirror.KeptReader;
 import io.kagami.sim.source.Cleaner;
 import io.kagami.sim.source.ManagedTopic;
 import io.kagami.sim.source.Source;
 import io.kagami.sim.source.SourceLog;
-import io.kagami.sim.world.KeptCopies;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -42,6 +42,11 @@ final class ChangedTopic {
     }
 
     record Row(int partition, long offset, String key, String value) {
+        /** It rises with each write. */
+        int number() {
+            return Integer.parseInt(value.substring(1));
+        }
+
         @Override
         public String toString() {
             return value + "@" + partition + ":" + offset;
@@ -155,13 +160,13 @@ final class ChangedTopic {
             }
             case RETENTION -> {
                 configs.putAll(Map.of(POLICY, "delete", ManagedTopic.RETENTION_MS, "1000"));
-                logs().forEach(log -> log.trim(log.end - random.nextInt(3)));
+                logs().forEach(log -> purge(log, random.nextInt(3)));
             }
             case POLICY -> {
                 configs.put(POLICY, "compact");
                 logs().forEach(log -> Cleaner.compact(log, 1));
             }
-            case DELETE_RECORDS -> logs().forEach(log -> log.trim(log.end - random.nextInt(2)));
+            case DELETE_RECORDS -> logs().forEach(log -> purge(log, random.nextInt(2)));
             case BAD_RECORDS -> {
                 produce();
                 commit();
@@ -170,14 +175,19 @@ final class ChangedTopic {
         return true;
     }
 
+    private static void purge(SourceLog log, int leftOffsets) {
+        log.trim(log.end - leftOffsets);
+        log.trimEpochs();
+    }
+
     State state() {
         List<Row> rows = new ArrayList<>();
         List<Long> offsets = new ArrayList<>();
         for (int partition = 0; partition < logs().size(); partition++) {
-            int number = partition;
-            UndoWorld.onSource(logs().get(partition))
-                    .forEach((offset, record) ->
-                            rows.add(new Row(number, offset, Utils.utf8(record.key()), Utils.utf8(record.value()))));
+            SourceLog log = logs().get(partition);
+            rows(partition, ReadCommitted.visible(UndoWorld.batches(log))).stream()
+                    .filter(row -> row.offset() >= log.start)
+                    .forEach(rows::add);
             GroupPosition position = source.groups
                     .committed
                     .getOrDefault(UndoWorld.GROUP, Map.of())
@@ -203,31 +213,37 @@ final class ChangedTopic {
                 .toList();
     }
 
-    /** What a consumer gets from Kagami, and the topic's kept ranges. The cluster must be healthy. */
+    /** What a consumer and the readers of kept ranges get from Kagami. It makes one attempt. */
     List<Row> onKagami() {
-        Applications clients = world.applications;
+        List<Row> rows = new ArrayList<>(consume());
+        KeptReader kept = new KeptReader(world.mirror.operator);
+        kept.rangesOf(name).forEach(range -> rows.addAll(rows(range.partition(), kept.read(range))));
+        // A range ends when its records are mirrored back.
+        rows.addAll(consume());
+        return rows.stream().distinct().toList();
+    }
+
+    private List<Row> consume() {
+        Records records = world.applications.records;
+        world.applications.client.refresh();
+        TopicImage topic = world.mirror.topic(name);
         List<Row> rows = new ArrayList<>();
-        clients.client.refresh();
-        for (int number = 0; number < partitions && world.mirror.topic(name) != null; number++) {
+        for (int number = 0; topic != null && number < topic.partitions(); number++) {
             TopicPartition partition = new TopicPartition(name, number);
             rows.addAll(rows(
                     number,
-                    clients.client.retry(
-                            UndoWorld.PATIENCE_MS,
-                            () -> clients.records.consume(
-                                    partition,
-                                    clients.records.offset(partition, Records.EARLIEST, IsolationLevel.READ_COMMITTED),
-                                    clients.records.offset(
-                                            partition, Records.LATEST, IsolationLevel.READ_COMMITTED)))));
+                    records.consume(
+                            partition,
+                            records.offset(partition, Records.EARLIEST, IsolationLevel.READ_COMMITTED),
+                            records.offset(partition, Records.LATEST, IsolationLevel.READ_COMMITTED))));
         }
-        KeptCopies kept = world.simulated.kept();
-        kept.rangesOf(name)
-                .forEach(range -> rows.addAll(rows(range.origin().partition(), ReadCommitted.visible(kept.of(range)))));
         return rows;
     }
 
-    private static List<Row> rows(int partition, List<Record> records) {
+    /** Omits the empty records that an undo writes to unused offsets. */
+    static List<Row> rows(int partition, List<Record> records) {
         return records.stream()
+                .filter(record -> record.valueSize() > 0)
                 .map(record ->
                         new Row(partition, record.offset(), Utils.utf8(record.key()), Utils.utf8(record.value())))
                 .toList();

@@ -6,11 +6,13 @@ import io.kagami.sim.undo.ChangedTopic.Mistake;
 import io.kagami.sim.undo.ChangedTopic.Row;
 import io.kagami.sim.undo.ChangedTopic.State;
 import io.kagami.sim.world.Invariant;
+import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The mistakes on one topic since it was last right, and what Kagami owes its applications for them. It uses none of the product's rules. */
 final class Incident {
@@ -23,16 +25,34 @@ final class Incident {
     private final State before;
     private final long sinceMs;
     private final long earlierAccepts;
+    private final ReadableAudit readable;
+    private long seenAccepts;
     private boolean accepted;
 
     /** @param sinceMs for how long the source has responded so far */
-    Incident(UndoWorld world, ChangedTopic topic, long sinceMs, Long pointMs) {
+    Incident(UndoWorld world, ChangedTopic topic, long sinceMs, Long pointMs, boolean fillsDisks) {
         this.world = world;
         this.topic = topic;
         this.before = topic.state();
         this.sinceMs = sinceMs;
         this.pointMs = pointMs;
         this.earlierAccepts = accepts();
+        this.seenAccepts = earlierAccepts;
+        this.readable = new ReadableAudit(world, topic, fillsDisks);
+        readable.observe(sinceMs);
+    }
+
+    /** Returns false if the mistake is impossible now. It takes no simulated time. */
+    boolean make(Mistake mistake) {
+        State earlier = topic.state();
+        // Kagami applies a policy that removes nothing from its log, which may be empty after a DeleteRecords.
+        if ((mistake == Mistake.POLICY && mistakes.contains(Mistake.DELETE_RECORDS)) || !topic.make(mistake)) {
+            return false;
+        }
+        world.simulated.note("EVENT", topic.name + " gets " + mistake);
+        mistakes.add(mistake);
+        readable.onMistake(mistake, earlier);
+        return true;
     }
 
     private long accepts() {
@@ -42,8 +62,10 @@ final class Incident {
                 .count();
     }
 
-    void onAccept() {
+    /** The operator confirms these rows. */
+    void onAccept(List<KeptItem> preview) {
         accepted = true;
+        readable.onAccept(preview);
     }
 
     /** The ledger records an expiry before anything is removed. */
@@ -52,37 +74,53 @@ final class Incident {
     }
 
     /** @param retentionMs {@link Long#MAX_VALUE} for a mirror without the config */
-    void checkExpiry(long respondedMs, long retentionMs) {
+    void observe(long respondedMs, long retentionMs) {
+        readable.observe(respondedMs);
+        if (accepts() > seenAccepts) {
+            seenAccepts = accepts();
+            // A record is missed on the source up to one tick late.
+            readable.onLedgerEntry(retentionMs - UndoSwarm.TICK_MS);
+        }
         require(
                 respondedMs - sinceMs >= retentionMs || !hasExpired(),
                 Invariant.KEPT_UNTIL_ACCEPTED,
                 () -> "has expired after " + (respondedMs - sinceMs) + " ms of " + retentionMs);
     }
 
+    /** The faults and the accepts must have ended. */
+    void checkReadable(String step) {
+        readable.check(mistakes + " and " + step);
+    }
+
     /** The cluster must be healthy, and have synced since the last mistake. */
-    void checkKept() {
+    void checkListed() {
         List<KeptItem> items = world.mirror.operator.kept(topic.name).items();
-        List<Row> onKagami = topic.onKagami();
         if (hasExpired() || pointMs != null) {
             return;
         }
-        List<Row> owed = topic.live(
-                before.rows(),
-                onKagami.stream().filter(row -> !before.rows().contains(row)).toList());
-        List<Row> lost = without(owed, onKagami);
-        require(lost.isEmpty(), Invariant.KEPT_UNTIL_ACCEPTED, () -> "has lost " + lost + " on Kagami");
-        List<Row> lastCopies = without(owed, topic.state().rows());
+        List<Row> lastCopies = onlyOnKagami();
         require(
                 items.stream().mapToLong(KeptItem::records).sum() >= lastCopies.size(),
                 Invariant.KEPT_UNTIL_ACCEPTED,
                 () -> "has only on Kagami " + lastCopies + ", but the list is " + items);
     }
 
+    private List<Row> onlyOnKagami() {
+        Set<String> onSource = topic.state().rows().stream().map(Row::value).collect(Collectors.toSet());
+        return readable.owed().stream()
+                .filter(row -> !onSource.contains(row.value()))
+                .toList();
+    }
+
     /** @param mistaken the source before the undo */
     void checkUndone(State mistaken) {
         State after = topic.state();
         List<Row> later = without(mistaken.rows(), before.rows());
-        List<Row> appended = pointMs == null ? later : List.of();
+        List<Row> appended = pointMs == null
+                ? Stream.concat(later.stream(), without(readable.owed(), before.rows()).stream())
+                        .sorted(Comparator.comparingInt(Row::number))
+                        .toList()
+                : List.of();
         List<Row> lost = without(topic.live(before.rows(), appended), after.rows());
         require(lost.isEmpty(), Invariant.UNDONE, () -> "lacks " + lost + " in " + after);
 
@@ -109,7 +147,9 @@ final class Incident {
                     before.rows().containsAll(after.rows()),
                     Invariant.UNDONE,
                     () -> "was " + before + " and is " + after);
-            Set<String> saved = topic.onKagami().stream().map(Row::value).collect(Collectors.toSet());
+            Set<String> saved = world.applications.client.retry(UndoWorld.PATIENCE_MS, topic::onKagami).stream()
+                    .map(Row::value)
+                    .collect(Collectors.toSet());
             require(
                     accepts() > earlierAccepts
                             || topic.live(later, List.of()).stream()

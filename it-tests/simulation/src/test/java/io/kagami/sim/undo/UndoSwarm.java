@@ -1,5 +1,6 @@
 package io.kagami.sim.undo;
 
+import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.StoredOperation;
@@ -30,11 +31,14 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
  * Mistakes on the source, which an operator undoes, accepts or leaves to expire. Meanwhile Kagami has faults and clock jumps, and the source falls
  * silent. The faults rest while a topic is written and synced before its first mistake, so each {@link Incident} knows what Kagami had.
+ *
+ * <p>A further mistake can strike at any step: between a preview and its accept, in each stage of an undo, and during the copy-back. So can a lost disk.
  */
 final class UndoSwarm {
     private static final int STEPS = 9;
@@ -47,8 +51,12 @@ final class UndoSwarm {
     /** An outage of the source begins to count with the next survey. */
     private static final int SURVEY_MS = RETENTION_MS / 20;
 
-    private static final int TICK_MS = 250;
+    static final int TICK_MS = 250;
     private static final int STORM_MS_MAX = 25_000;
+
+    /** With this limit in bytes per second, an undo and its copy-back each take some seconds. */
+    private static final int SLOW_RATE = 600;
+
     private static final List<Mistake> REMOVALS = List.copyOf(EnumSet.complementOf(EnumSet.of(Mistake.BAD_RECORDS)));
 
     /** What the default seeds must reach. */
@@ -59,7 +67,11 @@ final class UndoSwarm {
         ACCEPTED,
         EXPIRED,
         KEPT_BEYOND_RETENTION,
-        SILENCE
+        SILENCE,
+        LOST_DISK,
+        MISTAKE_IN_ACCEPT,
+        MISTAKE_IN_UNDO,
+        MISTAKE_IN_COPY_BACK
     }
 
     private final UndoWorld world;
@@ -69,6 +81,7 @@ final class UndoSwarm {
     private final Faults faults;
 
     private final boolean expires;
+    private final boolean fillsDisks;
     private final List<ChangedTopic> topics = new ArrayList<>();
     private final Map<String, Incident> incidents = new TreeMap<>();
     private int created;
@@ -84,7 +97,9 @@ final class UndoSwarm {
         Set<Fault> kinds = EnumSet.of(Fault.KILL, Fault.CLOCK_JUMP);
         if (nodes > 1) {
             kinds.addAll(Fault.draw(random));
+            kinds.add(Fault.EMPTY_DISK);
         }
+        this.fillsDisks = kinds.contains(Fault.FULL_DISKS);
         this.expires = random.nextInt(3) > 0;
         simulated.describe(nodes + " nodes with " + kinds + ", backup " + backup + ", expiry " + expires);
         this.world = UndoWorld.create(simulated, nodes, backup);
@@ -118,6 +133,10 @@ final class UndoSwarm {
             world.denyWrites();
             world.useSourceConfig(Map.of("security.protocol", "PLAINTEXT"));
         }
+        if (random.nextBoolean()) {
+            // A copy-back then takes several fetches.
+            mirror.configs.put("fetch.max.bytes", "1024");
+        }
         mirror.startMirror();
         tick();
 
@@ -127,6 +146,9 @@ final class UndoSwarm {
             if (incident == null) {
                 begin(topic);
                 continue;
+            }
+            if (random.nextInt(4) == 0) {
+                loseDisk();
             }
             switch (random.nextInt(8)) {
                 case 0 -> mistake(incident);
@@ -141,9 +163,7 @@ final class UndoSwarm {
     private void tick() {
         boolean silent = mirror.nowMs() > silentFromMs + SURVEY_MS && mirror.nowMs() < silentUntilMs;
         respondedMs += silent ? 0 : TICK_MS;
-        incidents
-                .values()
-                .forEach(incident -> incident.checkExpiry(respondedMs, expires ? RETENTION_MS : Long.MAX_VALUE));
+        incidents.values().forEach(incident -> incident.observe(respondedMs, expires ? RETENTION_MS : Long.MAX_VALUE));
         world.source.env.after(TICK_MS, this::tick);
     }
 
@@ -169,6 +189,12 @@ final class UndoSwarm {
             world.source.env.after(lengthMs, () -> world.source.links().forEach(Network.Link::restore));
             reached.accept(Reached.SILENCE);
         }
+    }
+
+    /** Does not wait. The fault budget may prevent it. */
+    private void loseDisk() {
+        faults.start(Fault.EMPTY_DISK);
+        world.source.env.after(1, () -> faults.budget().damaged().ifPresent(node -> reached.accept(Reached.LOST_DISK)));
     }
 
     /** Ends the faults, and waits for the operations and a sync. */
@@ -205,25 +231,23 @@ final class UndoSwarm {
             pointMs = world.bucket.awaitPoint().timeMs();
             mirror.run(3_000);
         }
-        Incident incident = new Incident(world, topic, respondedMs, pointMs);
+        Incident incident = new Incident(world, topic, respondedMs, pointMs, fillsDisks);
         incidents.put(topic.name, incident);
         storm();
         if (pointMs != null) {
-            topic.make(Mistake.BAD_RECORDS);
-            incident.mistakes.add(Mistake.BAD_RECORDS);
+            incident.make(Mistake.BAD_RECORDS);
         }
         while (incident.mistakes.isEmpty()) {
             mistake(incident);
         }
     }
 
+    private boolean tryMistake(Incident incident) {
+        return incident.make(REMOVALS.get(random.nextInt(REMOVALS.size())));
+    }
+
     private void mistake(Incident incident) {
-        Mistake mistake = REMOVALS.get(random.nextInt(REMOVALS.size()));
-        // Kagami applies a policy that removes nothing from its log, which may be empty after a DeleteRecords.
-        boolean judged = mistake != Mistake.POLICY || !incident.mistakes.contains(Mistake.DELETE_RECORDS);
-        if (judged && incident.topic.make(mistake)) {
-            note(incident.topic.name + " gets " + mistake);
-            incident.mistakes.add(mistake);
+        if (tryMistake(incident)) {
             mirror.run(random.nextInt(8_000));
             if (random.nextBoolean()) {
                 incident.topic.produce();
@@ -262,11 +286,12 @@ final class UndoSwarm {
         }
         calm();
         mirror.run(UndoWorld.SYNCS_MS);
+        incident.checkReadable("a wait");
         if (incident.hasExpired()) {
             awaitExpiry(incident);
         } else if (world.poll(
                 () -> mirror.operator.kept(incident.topic.name).gaps().isEmpty())) {
-            incident.checkKept();
+            incident.checkListed();
             if (mirror.nowMs() > startMs + RETENTION_MS) {
                 reached.accept(Reached.KEPT_BEYOND_RETENTION);
             }
@@ -279,24 +304,40 @@ final class UndoSwarm {
         awaitNothingKept(incident.topic, left -> {
             // The source has deleted records that were never mirrored, so an operator must decide.
             if (left.stream().anyMatch(item -> item.cause() == KeptItem.Cause.RETENTION_GAP)) {
-                incident.onAccept();
-                mirror.operator.accept(incident.topic.name);
+                acceptListed(incident, () -> {});
             }
         });
+        incident.checkReadable("the expiry");
         if (incident.hasExpired()) {
             reached.accept(Reached.EXPIRED);
         }
         replace(incident);
     }
 
-    private void accept(Incident incident) {
+    /** @param prompt runs between the preview and the command */
+    private void acceptListed(Incident incident, Runnable prompt) {
         String topic = incident.topic.name;
-        incident.onAccept();
+        ListKeptRecordsResponse preview = mirror.operator.kept(topic);
+        if (!preview.items().isEmpty()) {
+            prompt.run();
+            incident.onAccept(preview.items());
+            note("accept " + preview.items() + ": " + mirror.operator.accept(topic, preview));
+        }
+    }
+
+    private void accept(Incident incident) {
         storm();
-        attempt(() -> note("accept " + topic + ": " + mirror.operator.accept(topic)));
+        attempt(() -> acceptListed(incident, () -> {
+            if (random.nextBoolean() && tryMistake(incident)) {
+                reached.accept(Reached.MISTAKE_IN_ACCEPT);
+                mirror.run(random.nextInt(12_000));
+            }
+        }));
         calm();
         mirror.run(UndoWorld.SYNCS_MS);
-        awaitNothingKept(incident.topic, left -> note("accept " + topic + ": " + mirror.operator.accept(topic)));
+        incident.checkReadable("an accept");
+        awaitNothingKept(incident.topic, left -> acceptListed(incident, () -> {}));
+        incident.checkReadable("the last accept");
         reached.accept(Reached.ACCEPTED);
         replace(incident);
     }
@@ -322,38 +363,112 @@ final class UndoSwarm {
 
     /** The topic stays as its change has left it, and a new one gets the further mistakes. */
     private void replace(Incident incident) {
-        incidents.remove(incident.topic.name);
+        abandon(incident);
         awaitStandby(incident.topic);
         mirror.await(
                 "the deletion of the copy",
                 () -> !incident.topic.logs().isEmpty() || mirror.topic(incident.topic.name) == null);
+    }
+
+    private void abandon(Incident incident) {
+        incidents.remove(incident.topic.name);
         topics.set(topics.indexOf(incident.topic), new ChangedTopic(world, "t" + created++));
     }
 
     /** If the preview finds no place for a key, the operator gives the new topic up. */
-    private void clearUnplacedKeys(ChangedTopic topic) {
+    private void clearUnplacedKeys(Incident incident) {
+        ChangedTopic topic = incident.topic;
+        if (!incident.mistakes.contains(Mistake.RECREATE) || incident.pointMs != null) {
+            return;
+        }
         calm();
         List<StatusCode> preview = new ArrayList<>();
         world.poll(() -> attempt(() -> preview.addAll(UndoWorld.codes(mirror.operator.command(
                 PrivateApi.UNDO_MIRROR_TOPICS, world.request(topic.name, null, Permit.DRY_RUN))))));
         if (preview.contains(StatusCode.TAIL_KEYS_UNPLACED)) {
             note(topic.name + " has keys without a place");
-            topic.make(Mistake.DELETE);
+            incident.make(Mistake.DELETE);
         }
+    }
+
+    private MirrorResponse sendUndo(Incident incident) {
+        MirrorResponse response = mirror.operator.command(
+                PrivateApi.UNDO_MIRROR_TOPICS, world.request(incident.topic.name, incident.pointMs));
+        note("undo " + incident.topic.name + ": " + response);
+        return response;
+    }
+
+    private static boolean copiesBack(TopicImage topic) {
+        return topic.partitionImages().stream()
+                .anyMatch(partition -> partition.mirroring().copiesBack());
+    }
+
+    /** A slow undo, in one of whose stages the source gets a further mistake. */
+    private void undoWithMistake(Incident incident) {
+        String name = incident.topic.name;
+        List<Predicate<TopicImage>> stages = List.of(
+                topic -> true,
+                TopicImage::stopping,
+                topic -> topic.role().isPushed(),
+                topic -> topic.role().isHandingOver(),
+                UndoSwarm::copiesBack,
+                UndoSwarm::copiesBack);
+        Predicate<TopicImage> stage = stages.get(random.nextInt(stages.size()));
+        calm();
+        world.insist(() -> mirror.operator.alter("throttle.rate", Integer.toString(SLOW_RATE)));
+        storm();
+        var command = mirror.operator.async(() -> attempt(() -> sendUndo(incident)));
+        mirror.await(
+                "a stage of the undo",
+                4 * UndoWorld.PATIENCE_MS,
+                () -> command.isDone() || (mirror.topic(name) != null && stage.test(mirror.topic(name))));
+        mirror.run(random.nextInt(1 << random.nextInt(4, 14)));
+        if (random.nextInt(3) == 0) {
+            loseDisk();
+        }
+        TopicImage topic = mirror.topic(name);
+        if (IntStream.range(0, 3).anyMatch(attempt -> tryMistake(incident)) && topic != null) {
+            if (!topic.mirrored()) {
+                reached.accept(Reached.MISTAKE_IN_UNDO);
+            } else if (copiesBack(topic)) {
+                reached.accept(Reached.MISTAKE_IN_COPY_BACK);
+            }
+        }
+        command.join();
+        calm();
+        world.insist(() -> mirror.operator.alter("throttle.rate", null));
+        mirror.run(UndoWorld.SYNCS_MS);
+        incident.checkReadable("an undo with a mistake");
+    }
+
+    /** No undo helps if the source has compacted records before their copy-back. Returns whether the operator has taken the notice's remedy. */
+    private boolean takeBack(Incident incident) {
+        String name = incident.topic.name;
+        boolean lost = incident.mistakes.contains(Mistake.POLICY)
+                && mirror.topic(name) != null
+                && mirror.states(name).stream()
+                        .anyMatch(state ->
+                                state.phase() == Phase.FAILED && state.error().is(StatusCode.HANDOVER_LOST));
+        if (lost) {
+            world.insist(() -> mirror.operator.stop(name, Permit.FORCE));
+            incident.checkReadable("the failover");
+            abandon(incident);
+        }
+        return lost;
     }
 
     private void undo(Incident incident) {
         ChangedTopic topic = incident.topic;
-        if (incident.mistakes.contains(Mistake.RECREATE) && incident.pointMs == null) {
-            clearUnplacedKeys(topic);
+        clearUnplacedKeys(incident);
+        if (random.nextInt(3) > 0) {
+            undoWithMistake(incident);
+            if (takeBack(incident)) {
+                return;
+            }
         }
         State mistaken = topic.state();
         List<MirrorResponse> responses = new ArrayList<>();
-        Runnable command = () -> {
-            responses.add(mirror.operator.command(
-                    PrivateApi.UNDO_MIRROR_TOPICS, world.request(topic.name, incident.pointMs)));
-            note("undo " + topic.name + ": " + responses.get(responses.size() - 1));
-        };
+        Runnable command = () -> responses.add(sendUndo(incident));
         BooleanSupplier ended = () -> responses.stream()
                 .anyMatch(response -> Operator.errorOf(response) == 0
                         || UndoWorld.codes(response).contains(StatusCode.UNDO_NOTHING));
@@ -376,16 +491,15 @@ final class UndoSwarm {
         }
 
         awaitStandby(topic);
+        incident.checkReadable("the undo");
         incident.checkUndone(mistaken);
         reached.accept(incident.pointMs == null ? Reached.UNDONE : Reached.UNDONE_TO_POINT);
-        if (incident.pointMs != null) {
-            incident.onAccept();
-        }
         awaitNothingKept(topic, left -> {
             if (incident.pointMs != null) {
-                mirror.operator.accept(topic.name);
+                acceptListed(incident, () -> {});
             }
         });
+        incident.checkReadable("the end of the undo's ranges");
         incidents.remove(topic.name);
     }
 }

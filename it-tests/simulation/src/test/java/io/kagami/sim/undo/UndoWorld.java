@@ -145,12 +145,14 @@ final class UndoWorld extends TargetWorld {
     }
 
     static NavigableMap<Long, SimpleRecord> onSource(SourceLog log) {
-        return visible(
-                log.history.values().stream()
-                        .filter(batch -> !batch.removed())
-                        .map(SourceLog.Batch::decode)
-                        .toList(),
-                log.start);
+        return visible(batches(log), log.start);
+    }
+
+    static List<RecordBatch> batches(SourceLog log) {
+        return log.history.values().stream()
+                .filter(batch -> !batch.removed())
+                .map(SourceLog.Batch::decode)
+                .toList();
     }
 
     NavigableMap<Long, SimpleRecord> onKagami(int partition) {
