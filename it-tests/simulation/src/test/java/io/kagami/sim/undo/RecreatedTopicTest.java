@@ -1,5 +1,6 @@
 package io.kagami.sim.undo;
 
+import io.kagami.sim.bucket.KeptSurvival;
 import static io.kagami.sim.mirror.Operator.ok;
 import static io.kagami.sim.undo.UndoWorld.GROUP;
 import static io.kagami.sim.undo.UndoWorld.PARTITIONS;
@@ -131,6 +132,19 @@ class RecreatedTopicTest {
             ok(world.undo());
             assertReturned(world, before, later);
             assertNothingKept(world);
+        });
+    }
+
+        @Test
+    void theOldTopicOutlastsEachDiskAndTheCluster() {
+        UndoWorld.withBackup(3, world -> {
+            Snapshot before = mirrored(world);
+            Map<Long, SimpleRecord> first = before.records().getFirst();
+            recreate(world, 1, 3);
+            world.mirror.run(SYNCS_MS);
+
+            new KeptSurvival(world.mirror, TOPIC, Cause.RECREATED)
+                    .assertOutlastEachDiskAndTheCluster(world.bucket, first, count(before) - first.size());
         });
     }
 
