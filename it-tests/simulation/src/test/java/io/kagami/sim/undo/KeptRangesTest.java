@@ -218,6 +218,25 @@ class KeptRangesTest {
     }
 
     @Test
+    void anUndoKeepsTheRecordsOfATopicThatIsRecreatedDuringItsPushAndStartsOver() {
+        UndoWorld.simulate(1, world -> {
+            world.mirrorTopic(Map.of());
+            var before = world.snapshot().records();
+            world.deleteOnSource();
+            SimpleRecord stray = world.keyless();
+
+            ok(world.undoDespite(null, () -> world.mirror.topic(TOPIC).role().isPushed(), () -> {
+                world.deleteOnSource();
+                world.source.create(TOPIC, 1);
+                world.log(0).put(stray);
+            }));
+
+            assertThat(world.snapshot().records()).isEqualTo(before);
+            assertThat(readAll(world)).contains(stray);
+        });
+    }
+
+    @Test
     void anUndoIsRefusedUntilTheUpgradeIsComplete() {
         beforeUpgrade(3, (world, upgrade) -> {
             world.mirrorTopic(Map.of());

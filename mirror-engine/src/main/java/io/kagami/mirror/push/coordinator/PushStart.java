@@ -210,10 +210,14 @@ record PushStart(PushPeers peers, Operation operation, LocalTopic local, boolean
     private void requireAppended(PushPlan plan) {
         List<Long> ends = plan.logs().stream().map(TargetLog::endOffset).toList();
         List<Integer> grown = kept.grown(plan.target().id(), ends);
-        if (!grown.isEmpty() && plan.earlier().isEmpty()) {
+        // An undo appends nothing after its first push. The records of a topic that has replaced that one are salvaged.
+        if (!grown.isEmpty()
+                && plan.earlier().isEmpty()
+                && peers.mirror().pushed(local.name()).isEmpty()) {
             throw new Halt(StatusCode.PUSH_ACTIVE_WRITERS.of(Texts.named(grown, String::valueOf)));
         }
-        if (!kept.complete() && ends.stream().skip(local.partitions()).anyMatch(end -> end > 0)) {
+        if (grown.stream().anyMatch(partition -> partition >= local.partitions())
+                || (!kept.complete() && ends.stream().skip(local.partitions()).anyMatch(end -> end > 0))) {
             throw new Halt(StatusCode.PUSH_MORE_PARTITIONS.of(ends.size(), local.partitions()));
         }
     }
