@@ -2,6 +2,7 @@ package io.kagami.sim.undo;
 
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.status.KeptItem;
+import io.kagami.sim.source.ManagedTopic;
 import io.kagami.sim.undo.ChangedTopic.Mistake;
 import io.kagami.sim.undo.ChangedTopic.Row;
 import io.kagami.sim.undo.ChangedTopic.State;
@@ -9,7 +10,9 @@ import io.kagami.sim.world.Invariant;
 import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -60,6 +63,12 @@ final class Incident {
                 .filter(entry -> entry.kind() == LedgerEntry.Kind.ACCEPTED
                         && entry.topic().equals(topic.name))
                 .count();
+    }
+
+    void correctConfigs() {
+        Map<String, String> configs = world.source.configs.computeIfAbsent(topic.name, name -> new TreeMap<>());
+        configs.put(ManagedTopic.RETENTION_MS, "-1");
+        configs.putAll(before.configs());
     }
 
     /** The operator confirms these rows. */

@@ -117,7 +117,8 @@ final class ReadableAudit {
 
     private void releaseLog() {
         KeptCopies kept = world.simulated.kept();
-        Set<String> inRanges = values(kept.rangesOf(topic.name).stream()
+        Set<String> inRanges = values(world.mirror.auditor.image().topicIndex().keptRanges().stream()
+                .filter(range -> range.origin().topic().equals(topic.name))
                 .flatMap(range -> ChangedTopic.rows(0, ReadCommitted.visible(kept.of(range))).stream()
                         .filter(row -> range.fromOffset() <= row.offset() && row.offset() < range.toOffset())));
         served.values().stream()

@@ -1,5 +1,6 @@
 package io.kagami.sim.undo;
 
+import io.kagami.broker.bucket.format.PointKey;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
@@ -10,6 +11,7 @@ import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.status.KeptItem;
+import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.client.RequestFailed;
 import io.kagami.sim.fault.Fault;
@@ -228,7 +230,11 @@ final class UndoSwarm {
         Long pointMs = null;
         if (world.bucket != null && random.nextBoolean()) {
             world.bucket.awaitPoint();
-            pointMs = world.bucket.awaitPoint().timeMs();
+            PointKey point = world.bucket.awaitPoint();
+            // An undo goes back behind every point with a later time, also if a wrong clock has dated it.
+            boolean latest = world.bucket.points().stream()
+                    .allMatch(other -> other.round() >= point.round() || other.timeMs() <= point.timeMs());
+            pointMs = latest ? point.timeMs() : null;
             mirror.run(3_000);
         }
         Incident incident = new Incident(world, topic, respondedMs, pointMs, fillsDisks);
@@ -395,6 +401,13 @@ final class UndoSwarm {
         MirrorResponse response = mirror.operator.command(
                 PrivateApi.UNDO_MIRROR_TOPICS, world.request(incident.topic.name, incident.pointMs));
         note("undo " + incident.topic.name + ": " + response);
+        if (response.topics().stream()
+                .flatMap(result -> result.causes().stream())
+                .anyMatch(cause -> StatusCode.UNDO_CONFIG_REAPPLIED
+                        .name()
+                        .equals(cause.values().get(Notice.CAUSE)))) {
+            incident.correctConfigs();
+        }
         return response;
     }
 
@@ -460,7 +473,8 @@ final class UndoSwarm {
     private void undo(Incident incident) {
         ChangedTopic topic = incident.topic;
         clearUnplacedKeys(incident);
-        if (random.nextInt(3) > 0) {
+        boolean disturbed = random.nextInt(3) > 0;
+        if (disturbed) {
             undoWithMistake(incident);
             if (takeBack(incident)) {
                 return;
@@ -495,7 +509,9 @@ final class UndoSwarm {
         incident.checkUndone(mistaken);
         reached.accept(incident.pointMs == null ? Reached.UNDONE : Reached.UNDONE_TO_POINT);
         awaitNothingKept(topic, left -> {
-            if (incident.pointMs != null) {
+            // An undo that starts over keeps what its first attempt has written to a recreated topic.
+            if (incident.pointMs != null
+                    || (disturbed && left.stream().allMatch(item -> item.cause() == KeptItem.Cause.TAIL))) {
                 acceptListed(incident, () -> {});
             }
         });

@@ -71,7 +71,7 @@ final class UndoWorld extends TargetWorld {
         if (!backup) {
             return new UndoWorld(simulated, nodes, null, Map.of());
         }
-        Map<String, String> settings = new TreeMap<>(SimBucket.settings(2_000, 600_000));
+        Map<String, String> settings = new TreeMap<>(SimBucket.settings(2_000, 3_600_000));
         settings.putAll(Map.of(
                 "log.local.retention.ms",
                 "1000",
