@@ -315,6 +315,8 @@ final class PartitionAudit {
                     at.removed()
                             || deleted
                             || (at.next() <= log.compactedTo() && isObsolete(at, log))
+                                                        // It lacks what its predecessor had compacted. The undo's own audit counts the live records.
+                            || (compacted && isReinstated())
                             || isReplacedWithoutTrace(at)
                             || auditor.stores().inLedger(topic.id(), number, Math.max(from, at.base()), at.next() - 1),
                     Invariant.NO_SILENT_GAP,
