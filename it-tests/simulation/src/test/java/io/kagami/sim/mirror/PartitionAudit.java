@@ -403,7 +403,10 @@ final class PartitionAudit {
             if (!gone.isEmpty()) {
                 visible.tailMap(gone.get(0).base()).clear();
                 if (topic.role().lastStop().isUndo()) {
-                    rewritten.addAll(gone);
+                                        // The originals of a handover replace the copied-back part of a compacted log.
+                    gone.stream()
+                            .filter(batch -> !compacted || batch.next() > handedOverEnd())
+                            .forEach(rewritten::add);
                 } else if (!lostPower && !handedOver && topic.mirror() != null) {
                     checkTruncation(
                             gone,

@@ -114,8 +114,10 @@ class UndoTest {
         simulate(world -> {
             long offset = mirror(world);
             world.log(0).trim(offset);
-            world.mirror.awaitEqual();
+                        world.mirror.awaitEqual();
             deleteOnSource(world);
+            world.mirror.run(SYNCS_MS);
+            ok(world.operator.stop(TOPIC));
             world.source.create(TOPIC, PARTITIONS);
             world.log(0).appendBatch(3, 10);
             world.commitOnTarget(GROUP, 2);

@@ -1,5 +1,9 @@
 package io.kagami.sim.undo;
 
+import io.kagami.broker.metadata.core.TopicImage;
+import org.apache.kafka.common.TopicPartition;
+import io.kagami.broker.metadata.core.OwnTopics;
+import java.util.function.BooleanSupplier;
 import io.kagami.sim.bucket.KeptSurvival;
 import static io.kagami.sim.mirror.Operator.ok;
 import static io.kagami.sim.undo.UndoWorld.GROUP;
@@ -145,6 +149,39 @@ class RecreatedTopicTest {
 
             new KeptSurvival(world.mirror, TOPIC, Cause.RECREATED)
                     .assertOutlastEachDiskAndTheCluster(world.bucket, first, count(before) - first.size());
+        });
+    }
+
+        private static List<TopicImage> topics(UndoWorld world, boolean kept) {
+        return world.simulated.image().topics().values().stream()
+                .filter(topic -> OwnTopics.isKept(topic.name()) == kept)
+                .toList();
+    }
+
+    private static void reassign(UndoWorld world, TopicImage topic, List<Integer> replicas) {
+        IntStream.range(0, topic.partitions())
+                .forEach(number -> world.applications.admin.reassign(new TopicPartition(topic.name(), number), replicas));
+    }
+
+    @Test
+    void theOldTopicLeavesOnlyANodeThatHasBeenEmptied() {
+        UndoWorld.simulate(4, world -> {
+            Snapshot before = mirrored(world);
+            recreate(world, 1, 3);
+            List<Integer> remaining = List.of(1, 2, 4);
+            BooleanSupplier onThird = () -> topics(world, true).stream()
+                    .anyMatch(range -> range.partition(0).replicas().contains(3));
+
+            topics(world, false)
+                    .forEach(topic -> reassign(world, topic, topic.name().equals(TOPIC) ? List.of(1, 2, 3) : remaining));
+            world.mirror.run(SYNCS_MS);
+            assertThat(onThird.getAsBoolean()).isTrue();
+
+            reassign(world, world.mirror.topic(TOPIC), remaining);
+            world.mirror.await("the move", () -> !onThird.getAsBoolean());
+
+            assertThat(new KeptSurvival(world.mirror, TOPIC, Cause.RECREATED).on(world.simulated.node(4)))
+                    .isEqualTo(before.records().getFirst());
         });
     }
 

@@ -470,6 +470,13 @@ final class UndoSwarm {
         return lost;
     }
 
+        /** Each undo reverses one recreation, and tells the operator to repeat it. */
+    private static boolean leavesEarlier(MirrorResponse response) {
+        return response.topics().stream()
+                .flatMap(result -> result.causes().stream())
+                .anyMatch(cause -> cause.is(StatusCode.UNDO_LEAVES_EARLIER));
+    }
+
     private void undo(Incident incident) {
         ChangedTopic topic = incident.topic;
         clearUnplacedKeys(incident);
@@ -484,7 +491,8 @@ final class UndoSwarm {
         List<MirrorResponse> responses = new ArrayList<>();
         Runnable command = () -> responses.add(sendUndo(incident));
         BooleanSupplier ended = () -> responses.stream()
-                .anyMatch(response -> Operator.errorOf(response) == 0
+                                .anyMatch(response -> (Operator.errorOf(response) == 0 && !leavesEarlier(response))
+
                         || UndoWorld.codes(response).contains(StatusCode.UNDO_NOTHING));
 
         storm();
