@@ -405,21 +405,23 @@ class KeptRangesTest {
     }
 
     @Test
-    void aPowerFailureAtTheEndOfAHandoversRangeLosesNothing() {
-        UndoWorld.simulate(3, world -> {
+    void aHandoversRangeEndsOnlyWhenTheReturnedRecordsAreFlushed() {
+        UndoWorld.simulate(1, world -> {
             world.mirrorTopic(Map.of());
             Map<Long, SimpleRecord> before = world.onSource(0);
             undoWithoutCopyBack(world);
-            world.source.logs(TOPIC).forEach(log -> log.hidden = 0);
-            world.mirror.await(
-                    "the end of the ranges",
-                    () -> world.simulated.kept().ranges().isEmpty());
+            Node node = world.simulated.node(1);
 
-            world.deleteOnSource();
-            world.mirror.crash(true);
-            Health.awaitRecovery(world.simulated);
-
+            node.data().under(TOPIC + "-0").hang(call -> call == DiskCall.FORCE);
+            world.log(0).hidden = 0;
+            world.mirror.run(5_000);
             assertThat(world.onKagami(0)).isEqualTo(before);
+            assertThat(on(world, node, Cause.HANDOVER)).isEqualTo(before);
+
+            node.data().repair();
+            world.mirror.await(
+                    "the end of the range",
+                    () -> on(world, node, Cause.HANDOVER).isEmpty());
         });
     }
 
