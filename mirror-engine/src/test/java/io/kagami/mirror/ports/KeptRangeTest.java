@@ -82,6 +82,6 @@ class KeptRangeTest {
         assertThat(Purpose.of(Cause.UNDONE)).isEqualTo(new Purpose(Cause.UNDONE, 0, -1, -1));
         assertThat(Purpose.of(Cause.UNDONE).isOwned()).isFalse();
         assertThat(Purpose.ownedBy(Cause.HANDOVER, 1).isOwned()).isTrue();
-        assertThat(Purpose.DUPLICATE.isOwned()).isFalse();
+        assertThat(Purpose.DUPLICATE).isNotEqualTo(Purpose.of(Cause.TAIL)).returns(false, Purpose::isOwned);
     }
 }

@@ -8,6 +8,7 @@ import io.kagami.broker.metadata.core.PushRecord;
 import io.kagami.broker.metadata.core.ReplicationChange;
 import io.kagami.broker.metadata.core.TestCluster;
 import io.kagami.broker.metadata.core.TopicImage;
+import io.kagami.broker.metadata.core.TopicRecord;
 import io.kagami.mirror.copy.align.core.CopyBack;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
@@ -47,9 +48,13 @@ class OwnedRangesTest {
     }
 
     private static KeptRange range(Uuid topicId, Cause cause, long owner) {
+        return range(topicId, 0, cause, owner);
+    }
+
+    private static KeptRange range(Uuid topicId, int partition, Cause cause, long owner) {
         return new KeptRange(
                 "0123456789ab",
-                new MirrorPartition("m", "t", topicId, 0),
+                new MirrorPartition("m", "t", topicId, partition),
                 Purpose.ownedBy(cause, owner),
                 0,
                 40,
@@ -148,6 +153,16 @@ class OwnedRangesTest {
         handOver(false);
         truncate();
         assertThat(next(earlier, 10, false)).isEqualTo(ordinary(earlier, 40));
+    }
+
+    @Test
+    void theCopyBackOfAnotherPartitionDecidesNothing() {
+        handOver(false);
+        truncate();
+        apply(new TopicRecord.TopicGrown(ID, 1, List.of(0), true));
+        KeptRange second = range(ID, 1, Cause.HANDOVER, range.purpose().owner());
+
+        assertThat(next(second, 100, true)).isNotEqualTo(second.from(100)).isPresent();
     }
 
     @Test
