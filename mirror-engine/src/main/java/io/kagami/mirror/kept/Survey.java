@@ -47,6 +47,8 @@ record Survey(
         Predicate<String> inUndo) {
     private static final long SOURCE_TIMEOUT_MS = 5_000;
     private static final long FILES_TIMEOUT_MS = 15_000;
+    private static final String NOT_BACK =
+            "the source does not respond; the records return to the topic when it does, or by a failover";
 
     /**
      *
@@ -177,8 +179,9 @@ record Survey(
                     true, true, reported ? null : "a partition's leader has not responded; check the nodes")));
         }
         listing.byId().values().stream()
-                .filter(saved -> !isReturning(saved, statuses) && !repeatsLog(saved, statuses))
-                .forEach(saved -> items.add(saved.item()));
+                .filter(saved -> !(view.responds() && isReturning(saved, statuses)) && !repeatsLog(saved, statuses))
+                .forEach(saved -> items.add(
+                        isReturning(saved, statuses) ? saved.item().restrict(false, false, NOT_BACK) : saved.item()));
         predecessors
                 .replaced()
                 .forEach(row -> items.add(new Item(
@@ -207,7 +210,7 @@ record Survey(
         return new Result(inventory, listing, statuses, unreported);
     }
 
-    /** The source has the records of a handover while they are being mirrored back. */
+    /** Whether the records of a handover are being mirrored back, so that the source has them. */
     private static boolean isReturning(SavedItems.Saved saved, StatusSnapshot statuses) {
         return saved instanceof SavedItems.Range kept
                 && kept.range().purpose().isOwned()

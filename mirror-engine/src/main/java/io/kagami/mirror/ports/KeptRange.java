@@ -27,7 +27,8 @@ public record KeptRange(
         Optional<PinnedRange> pinned,
         Tally tally) {
     /**
-     * @param owner the ID of the push or the undo's stop that still needs the range, and ends it; otherwise 0, or -1 for a {@link #DUPLICATE}
+     * @param owner the ID of the push or the undo's stop that still needs the range, and ends it; otherwise 0, -1 for a {@link #DUPLICATE}, or less once it
+     *     {@link #isReturnedAfter is returned}
      * @param lifetimeMs for how long after its last growth it is kept; -1 until it is accepted
      * @param bytesMax it expires once its partition's later ranges have this size; -1 without a limit
      */
@@ -39,6 +40,16 @@ public record KeptRange(
 
         public boolean isOwned() {
             return owner > 0;
+        }
+
+        /** No later purge continues such a range, so the undo cannot end the records of a second mistake. */
+        public Purpose returnedBy(long stopId) {
+            return new Purpose(cause, ~stopId, lifetimeMs, bytesMax);
+        }
+
+        /** Whether the stop of an undo that follows this index of the metadata has found all its records in the log. */
+        public boolean isReturnedAfter(long index) {
+            return ~owner > Math.max(0, index);
         }
 
         public static Purpose of(Cause cause) {

@@ -40,6 +40,9 @@ public interface SavedRanges {
     /** Keeps the whole range for another cause. */
     CompletionStage<Void> relabel(KeptId id, Cause cause);
 
+    /** Does nothing if the range has grown. See {@link KeptRange.Purpose#returnedBy}. */
+    CompletionStage<Void> markReturned(KeptId id, long stopId);
+
     /**
      * One file. It may have no ledger entry, and its topic may no longer exist.
      *

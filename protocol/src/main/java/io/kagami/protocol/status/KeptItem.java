@@ -36,7 +36,9 @@ public record KeptItem(
     public enum Cause {
         DELETED("deleted on the source", "deletes the copy and its group offsets"),
         RECREATED("recreated on the source", "deletes the old topic and its group offsets, and mirrors the new topic"),
-        CONFIG_HELD("its config was changed on the source", "applies the source's configs, which remove the records"),
+        CONFIG_HELD(
+                "its config was changed on the source",
+                "applies the source's configs, which remove these records, and later ones as on the source"),
         /** The source has reverted its change, or the records could not be saved to a file. */
         RECORDS_HELD("removed on the source", "removes the records"),
         HELD_AFTER_FAILOVER("held since before the failover", "lets retention and compaction run again"),

@@ -427,7 +427,10 @@ public enum Remedy {
     UNDO_EARLIER(
             "If that undo was right, nothing is left to do. Otherwise give an earlier time, or add --force to bring those records back"),
     PRODUCE_KEYS_AGAIN(
-            "Save the new topic's records with a consumer, and produce them again later with the application's partitioner. An undo works once that topic is empty or absent"),
+            "Save the new topic's records with a consumer, and produce them again later with the application's partitioner",
+            new Destructive(
+                    "To undo the recreation, delete that topic, and run the accept command with --cause DELETED",
+                    "deletes the new topic's records")),
     REVIEW_OR_FORCE_TAIL(
             "Salvage it without --append, and review the kept records",
             new Destructive("To append it anyway, add --force", "replaces newer values with older ones")),

@@ -1159,7 +1159,7 @@ public enum StatusCode {
             DIFFERS,
             "the topic is created< on the {side}> (partitions: {partitions}, replication factor: {replicas})< with {configs}><; the target has too few brokers for the source's factor of {former}>"),
     PUSH_ORIGIN(DIFFERS, "this cluster's topic has not come from the target, but was {origin}"),
-    UNDO_NOTHING(DIFFERS, "Kagami keeps nothing that the source's topic has lost", Remedy.UNDO_TO_POINT),
+    UNDO_NOTHING(DIFFERS, "Kagami keeps nothing that an undo could return to the source's topic", Remedy.UNDO_TO_POINT),
     UNDO_OF_STOPPED(
             DIFFERS,
             "the topic has been failed over, so applications may be using it on this cluster",

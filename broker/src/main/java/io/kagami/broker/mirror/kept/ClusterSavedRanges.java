@@ -83,6 +83,16 @@ final class ClusterSavedRanges implements SavedRanges {
     }
 
     @Override
+    public CompletionStage<Void> markReturned(KeptId id, long stopId) {
+        return store.change(
+                id.range(),
+                range -> Optional.of(
+                        range.toOffset() > id.toOffset()
+                                ? range
+                                : range.with(range.purpose().returnedBy(stopId))));
+    }
+
+    @Override
     public boolean lacksSpace() {
         return !partitions.fullDisks().isEmpty();
     }

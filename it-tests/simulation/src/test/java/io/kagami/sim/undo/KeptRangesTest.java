@@ -12,6 +12,7 @@ import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.metadata.core.PartitionImage;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.Phase;
 import io.kagami.protocol.MirrorMessages.ListKeptRecordsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.status.KeptItem;
@@ -22,6 +23,7 @@ import io.kagami.sim.disk.DiskCall;
 import io.kagami.sim.fault.Health;
 import io.kagami.sim.mirror.KeptReader;
 import io.kagami.sim.source.Cleaner;
+import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.world.KeptCopies;
 import io.kagami.sim.world.Node;
 import io.kagami.sim.world.NodeFiles;
@@ -233,6 +235,100 @@ class KeptRangesTest {
 
             assertThat(world.snapshot().records()).isEqualTo(before);
             assertThat(readAll(world)).contains(stray);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anUndoKeepsPurgedRecordsWhoseOffsetsTheSourceHasUsedAgain(boolean purgedAgain) {
+        UndoWorld.simulate(1, world -> {
+            world.mirrorTopic(Map.of());
+            SourceLog log = world.log(0);
+            long end = log.end;
+            List<SimpleRecord> lost =
+                    List.copyOf(world.onSource(0).tailMap(end - 2).values());
+            purge(world, end, end);
+
+            log.start = end - 4;
+            log.truncate(end - 2);
+            world.mirror.await("the failure", () -> world.mirror.state(TOPIC, 0).phase() == Phase.FAILED);
+            ok(world.mirror.operator.recover(TOPIC, Permit.TRUNCATE_LOCAL));
+            world.write(0, 6);
+            world.settle();
+            Map<Long, SimpleRecord> later = world.onSource(0);
+            if (purgedAgain) {
+                purge(world, log.end, log.end);
+            }
+            ok(world.undo());
+            world.requireStandby();
+
+            assertThat(world.onSource(0)).containsKey(0L).containsAllEntriesOf(later);
+            assertThat(readAll(world)).containsAll(lost).hasSize(4);
+            assertThat(world.keptCauses()).containsExactly("SOURCE_TRUNCATED");
+        });
+    }
+
+    @Test
+    void anUndoCountsWhatAPurgeHasTakenFromACopyBack() {
+        UndoWorld.simulate(1, world -> {
+            world.mirrorTopic(Map.of());
+            var before = world.snapshot().records();
+            undoWithoutCopyBack(world);
+            world.source.logs(TOPIC).forEach(log -> {
+                log.hidden = 0;
+                log.trim(log.end);
+                log.trimEpochs();
+            });
+            world.mirror.run(SYNCS_MS);
+            assertThat(world.keptCauses()).contains("RETENTION_GAP", "HANDOVER");
+
+            MirrorResponse undone = ok(world.undo());
+
+            assertThat(UndoWorld.value(undone, StatusCode.UNDO_RESTORES, "records"))
+                    .isEqualTo(
+                            Integer.toString(before.stream().mapToInt(Map::size).sum()));
+            assertThat(world.snapshot().records()).isEqualTo(before);
+            world.source.logs(TOPIC).forEach(log -> log.hidden = 0);
+            world.requireStandby();
+            assertThat(world.simulated.kept().ranges()).isEmpty();
+        });
+    }
+
+    @Test
+    void anUndoEndsARangeWhoseRecordsHaveNotLeftTheLogYet() {
+        UndoWorld.simulate(1, world -> {
+            world.mirrorTopic(Map.of());
+            var before = world.snapshot().records();
+            world.log(0).trim(world.log(0).end - 1);
+            world.mirror.await(
+                    "the range", () -> !world.simulated.kept().ranges().isEmpty());
+            world.deleteOnSource();
+            world.mirror.crash(false);
+            Health.awaitRecovery(world.simulated);
+            assertThat(world.mirror.log(TOPIC, 0).start()).isZero();
+
+            ok(world.undo());
+
+            assertThat(world.snapshot().records()).isEqualTo(before);
+            world.requireStandby();
+            assertThat(world.simulated.kept().ranges()).isEmpty();
+            assertThat(world.mirror.operator.describe().losses()).allMatch(loss -> loss.unacknowledged() == 0);
+        });
+    }
+
+    @Test
+    void recordsThatAreNotMirroredBackYetAreListedWhileTheSourceIsDown() {
+        UndoWorld.simulate(1, world -> {
+            world.mirrorTopic(Map.of());
+            int records = world.onSource(0).size() + world.onSource(1).size();
+            undoWithoutCopyBack(world);
+            assertThat(world.keptCauses()).isEmpty();
+
+            world.source.stopAll();
+
+            assertThat(listed(world, Cause.HANDOVER)).isEqualTo(records);
+            assertThat(UndoWorld.refusal(world.mirror.operator.accept(TOPIC)))
+                    .containsExactly(StatusCode.ACCEPT_BLOCKED);
         });
     }
 

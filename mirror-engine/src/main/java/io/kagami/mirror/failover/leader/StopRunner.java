@@ -151,7 +151,9 @@ public final class StopRunner {
                             at(log),
                             mirror.executor().nowMs());
                     await(
-                            handover.after(positions.store(part, log, undo.position(position))),
+                            mirror.flow()
+                                    .on(handover.after(positions.store(part, log, undo.position(position))))
+                                    .thenCompose(undo::markReturned),
                             sequence::positionStored);
                 }
                 case EPOCH -> {

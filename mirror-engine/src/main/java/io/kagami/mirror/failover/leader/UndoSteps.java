@@ -27,6 +27,7 @@ import io.kagami.protocol.status.KeptItem.Cause;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
@@ -45,7 +46,10 @@ final class UndoSteps {
     private final long stopId;
     private final ClosedLog closed;
     private final LogRefill refill;
+    private final boolean undoing;
     private boolean due;
+
+    private Optional<Prefix> prefix = Optional.empty();
 
     /** Null unless the log has returned to a point. */
     private Rewind rewound;
@@ -69,7 +73,8 @@ final class UndoSteps {
         this.stopId = topic.desiredIndex();
         this.closed = new ClosedLog(mirror, part);
         this.refill = new LogRefill(mirror, chunks, part, closed);
-        this.due = topic.role().lastStop().isUndo();
+        this.undoing = topic.role().lastStop().isUndo();
+        this.due = undoing;
     }
 
     /** It must follow the close of the log, and precede the stop's position. Each attempt asks the coordinator, which may have abandoned the undo. */
@@ -80,6 +85,8 @@ final class UndoSteps {
         return events.rewriteOf(id)
                 .thenCompose(found -> {
                     rewound = found.map(LogRewrite::rewind).orElse(null);
+                    prefix = found.map(LogRewrite::prefix);
+
                     return found.isEmpty() || positions.stored(id, stopId).isPresent()
                             ? completedFuture(null)
                             : flow.on(mirror.local().force(id))
@@ -109,6 +116,15 @@ final class UndoSteps {
         return retain(log)
                 .thenCompose(retained -> refill.run(sources, prefix.startOffset(), removedOffset))
                 .thenCompose(refilled -> pad(prefix.logStartOffset()));
+    }
+
+    /** It must follow the restore of an earlier handover's records. */
+    CompletionStage<LastPosition> markReturned(LastPosition position) {
+        return undoing && rewound == null
+                ? new ReturnedRanges(mirror, refill.chunks(), id, view(), prefix, stopId)
+                        .mark()
+                        .thenApply(marked -> position)
+                : completedFuture(position);
     }
 
     /** The backup's batches may be those of an earlier source topic, so the position of such a log has no leader epoch. */

@@ -82,7 +82,11 @@ record NewTopicPlan(PushPeers peers, LocalTopic local, DestinationConfigs own, T
     }
 
     Notice notice(Template template) {
-        Map<String, String> overrides = template.configs().overrides();
+        return notice(template, template.configs().overrides());
+    }
+
+    Notice notice(Template template, Map<String, String> overrides) {
+
         int former = SourceReplicas.of(own()).orElse(0);
         return StatusCode.PUSH_CREATES
                 .of(local.partitions(), template.replicas())

@@ -157,10 +157,13 @@ public final class UndoTarget {
 
     /** Says with which replicas and overrides a deleted or recreated topic returns. */
     public Notice creation(TopicCopy copy, State state) {
-        return SourceReplicas.of(configsOf(copy)).isPresent()
-                ? new NewTopicPlan(peers, copy.topic(), configsOf(copy), state.topic(), true)
-                        .notice(template(copy, state))
-                : StatusCode.UNDO_LACKS_SETTINGS.of();
+        if (SourceReplicas.of(configsOf(copy)).isEmpty()) {
+            return StatusCode.UNDO_LACKS_SETTINGS.of();
+        }
+        Template template = template(copy, state);
+        Map<String, String> lasting = new TreeMap<>(template.configs().overrides());
+        lasting.keySet().removeAll(changes(copy, state).keySet());
+        return new NewTopicPlan(peers, copy.topic(), configsOf(copy), state.topic(), true).notice(template, lasting);
     }
 
     private static void refuse(Optional<Notice> cause) {

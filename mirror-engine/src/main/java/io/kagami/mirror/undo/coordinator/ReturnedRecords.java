@@ -11,9 +11,13 @@ import io.kagami.mirror.undo.core.UndoPlan;
 import io.kagami.protocol.ledger.Salvaged;
 import io.kagami.protocol.status.KeptId;
 import io.kagami.protocol.status.KeptItem.Cause;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,28 +28,47 @@ record ReturnedRecords(MirrorContext mirror, String topic, UndoPlan plan) {
     private static final int AT_ONCE = 64;
 
     CompletableFuture<?> settle() {
+        Set<String> returned =
+                ranges().filter(this::isReturned).map(KeptRange::name).collect(Collectors.toSet());
         return mirror.flow()
-                .on(mirror.ledger().acknowledge(mirror.name(), plan::settles))
-                .thenCompose(acknowledged -> mirror.flow().each(plan.files(), AT_ONCE, this::remove))
-                .thenCompose(removed -> mirror.flow()
-                        .each(
-                                IntStream.range(0, plan.mirroredEnds().size())
-                                        .boxed()
-                                        .flatMap(partition -> mirror
-                                                .saved()
-                                                .keptOf(new MirrorPartition(
-                                                        mirror.name(), topic, plan.topicId(), partition))
-                                                .stream())
-                                        .filter(range -> range.cause().isPurge() || range.cause() == Cause.RECREATED)
-                                        .toList(),
-                                AT_ONCE,
-                                this::settle));
+                .on(mirror.ledger()
+                        .acknowledge(
+                                mirror.name(),
+                                entry -> plan.settles(entry)
+                                        || Optional.ofNullable(entry.salvaged())
+                                                .flatMap(Salvaged::keptId)
+                                                .filter(id -> returned.contains(id.range()))
+                                                .isPresent()))
+                .thenCompose(acknowledged -> mirror.flow().each(plan.prefixes(), AT_ONCE, this::removeTaken))
+                .thenCompose(removed -> mirror.flow().each(ranges().toList(), AT_ONCE, this::settle));
     }
 
-    private CompletionStage<Void> remove(LogRewrite.SavedFile file) {
-        return (file.node() == Salvaged.ALL_REPLICAS
-                        ? mirror.saved().end(KeptId.parse(file.path()).orElseThrow())
-                        : mirror.saved().remove(file.node(), file.path()))
+    private Stream<KeptRange> ranges() {
+        return IntStream.range(0, plan.mirroredEnds().size())
+                .boxed()
+                .flatMap(partition ->
+                        mirror
+                                .saved()
+                                .keptOf(new MirrorPartition(mirror.name(), topic, plan.topicId(), partition))
+                                .stream())
+                .filter(range -> range.cause().isPurge() || range.cause() == Cause.RECREATED);
+    }
+
+    private boolean isReturned(KeptRange range) {
+        return range.purpose().isReturnedAfter(plan.desiredIndex());
+    }
+
+    private CompletionStage<?> removeTaken(LogRewrite.Prefix prefix) {
+        return mirror.flow().each(prefix.files(), 1, file -> remove(file, prefix));
+    }
+
+    /** Above the part that the log has taken, a range can have other records than the log. */
+    private CompletionStage<Void> remove(LogRewrite.SavedFile file, LogRewrite.Prefix prefix) {
+        return KeptId.parse(file.path())
+                .map(id -> mirror.saved()
+                        .end(new KeptId(
+                                id.range(), id.fromOffset(), Math.min(id.toOffset(), prefix.takenEnd(id.range())))))
+                .orElseGet(() -> mirror.saved().remove(file.node(), file.path()))
                 .exceptionally(failure -> {
                     LOG.atWarn()
                             .addKeyValue("records", file.path())
@@ -61,8 +84,9 @@ record ReturnedRecords(MirrorContext mirror, String topic, UndoPlan plan) {
         if (plan.hasPoint()) {
             return settleByPoint(range, plan.rewrites().get(partition).rewind());
         }
-        return range.cause() == Cause.RECREATED
-                        && range.toOffset() <= plan.mirroredEnds().get(partition)
+        return isReturned(range)
+                        || (range.cause() == Cause.RECREATED
+                                && range.toOffset() <= plan.mirroredEnds().get(partition))
                 ? mirror.saved().end(range.id())
                 : completedFuture(null);
     }

@@ -127,9 +127,7 @@ record TopicReview(
         } else if (hasHeldConfig()) {
             return Optional.of(Mistake.CONFIG);
         }
-        return !prefixes().isEmpty() || statuses.stream().anyMatch(TopicReview::isKept)
-                ? Optional.of(Mistake.DELETE_RECORDS)
-                : Optional.empty();
+        return !prefixes().isEmpty() || isHalted() ? Optional.of(Mistake.DELETE_RECORDS) : Optional.empty();
     }
 
     private boolean hasHeldConfig() {
@@ -138,6 +136,11 @@ record TopicReview(
                 || own.heldBy(EffectiveConfigs.of(
                                 source.configs().values(), source.configs().overridden()))
                         .any();
+    }
+
+    /** Whether the source has deleted records that a partition has not mirrored yet. */
+    boolean isHalted() {
+        return statuses.stream().anyMatch(TopicReview::isKept);
     }
 
     private static boolean isKept(PartitionStatus status) {
@@ -260,7 +263,7 @@ record TopicReview(
                     .map(later -> "the records of its last undo or handover are still being mirrored back");
         }
         Optional<String> refilling = StopRules.forceReason(topic(), statuses, mirror()::handedOverOffset)
-                .filter(cause -> statuses.stream().noneMatch(TopicReview::isKept) && !restoresHandover())
+                .filter(cause -> !isHalted() && !restoresHandover())
                 .map(Notice::cause);
         if (refilling.isPresent() || !isMirroredTopic()) {
             return refilling;

@@ -218,7 +218,7 @@ record UndoPreview(UndoContext context, TopicReview review, UndoPlan plan) {
                 .thenCombine(
                         context.flow().each(prefixed, 1, id -> inFiles(id, FILE_BYTES_MAX / prefixed.size())),
                         (held, saved) -> saved.stream().reduce(held, RemovalCount::plus))
-                .thenApply(count -> replaced ? count.plus(notMirroredBack()) : count);
+                .thenApply(count -> replaced || review.isHalted() ? count.plus(notMirroredBack()) : count);
     }
 
     /** The undo's stop takes these from the ranges of an earlier handover or undo. */

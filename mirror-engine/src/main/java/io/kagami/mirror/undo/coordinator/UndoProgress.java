@@ -160,7 +160,7 @@ final class UndoProgress {
     /** Completes with the results of its topics. */
     CompletableFuture<List<TopicResult>> run(MirrorOperation.Kind kind, List<String> topics, Permit... permits) {
         String id = operation.request().id() + "-" + kind.name().toLowerCase(Locale.ROOT) + "-"
-                + MirrorOperation.newId().substring(0, 4);
+                + MirrorOperation.newId().substring(0, 12);
         boolean takesPatterns = kind == MirrorOperation.Kind.STOP || kind == MirrorOperation.Kind.RESTORE;
         TopicRequest selection = new TopicRequest(
                 takesPatterns ? topics.stream().map(CommandText::onlyMatching).toList() : topics,

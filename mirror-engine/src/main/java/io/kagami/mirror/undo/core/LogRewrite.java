@@ -2,10 +2,12 @@ package io.kagami.mirror.undo.core;
 
 import io.kagami.mirror.core.Cuts;
 import io.kagami.protocol.ledger.Salvaged;
+import io.kagami.protocol.status.KeptId;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 
 /** What the stop of an undo does to one log, before it stores the last mirrored position. */
@@ -49,6 +51,17 @@ public record LogRewrite(Prefix prefix, Rewind rewind) {
         /** Where the next file or the log continues a file. The file also has later markers of its transactions, which those repeat. */
         public long endOf(int index) {
             return index + 1 < files.size() ? files.get(index + 1).startOffset() : logStartOffset;
+        }
+
+        /** The offset below which the log gets the records of the range with this name; 0 if it gets none. */
+        public long takenEnd(String range) {
+            return IntStream.range(0, files.size())
+                    .filter(index -> KeptId.parse(files.get(index).path())
+                            .filter(id -> id.range().equals(range))
+                            .isPresent())
+                    .mapToLong(this::endOf)
+                    .findFirst()
+                    .orElse(0);
         }
     }
 

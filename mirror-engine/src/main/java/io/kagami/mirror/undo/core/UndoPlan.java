@@ -77,12 +77,15 @@ public record UndoPlan(
                 topicId, desiredIndex, point, toTimeMs, transactional, rewrites, mirroredEnds, stage, target);
     }
 
-    /** The ranges and files whose records the stop returns to the logs. */
-    public List<LogRewrite.SavedFile> files() {
+    public List<LogRewrite.Prefix> prefixes() {
         return rewrites.values().stream()
                 .flatMap(rewrite -> Stream.ofNullable(rewrite.prefix()))
-                .flatMap(prefix -> prefix.files().stream())
                 .toList();
+    }
+
+    /** The ranges and files whose records the stop returns to the logs. */
+    public List<LogRewrite.SavedFile> files() {
+        return prefixes().stream().flatMap(prefix -> prefix.files().stream()).toList();
     }
 
     /** Whether the entry is about a mistake that this undo reverses. */
