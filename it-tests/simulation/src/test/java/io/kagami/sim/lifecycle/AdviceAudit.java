@@ -144,7 +144,7 @@ final class AdviceAudit {
                 LifecycleWorld.PATIENCE_MS,
                 () -> reader.rangesOf(topic).stream()
                         .filter(which)
-                        .flatMap(range -> rows(reader.read(range)).stream())
+                        .flatMap(range -> rows(reader.read(range, hasCompacted)).stream())
                         .toList());
     }
 

@@ -31,6 +31,12 @@ public record KeptReader(Operator operator) {
 
     /** The committed records. Also audits the range's count. */
     public List<Record> read(ListedRange range) {
+        return read(range, false);
+    }
+
+    /** @param compacted whether the replicas may differ in the records that their cleaners had removed */
+    public List<Record> read(ListedRange range, boolean compacted) {
+
         List<RecordBatch> batches = new ArrayList<>();
         for (long offset = 0; offset >= 0; ) {
             var page = operator.send(
@@ -42,11 +48,13 @@ public record KeptReader(Operator operator) {
             offset = page.nextOffset();
         }
         List<Record> records = ReadCommitted.visible(batches);
-        boolean counted = range.exact() ? records.size() == range.records() : records.size() <= range.records();
+        long needed = compacted ? records.stream().map(Record::key).distinct().count() : records.size();
+        boolean counted = (range.exact() && !compacted) ? needed == range.records() : needed <= range.records();
         Violation.require(
                 counted || !rangesOf(range.topic()).contains(range),
                 Invariant.KEPT_UNTIL_ACCEPTED,
-                () -> range + " has " + records.size() + " records");
+                () -> range + " has the records "
+                        + records.stream().map(Record::offset).toList() + " in " + batches);
         return records;
     }
 }

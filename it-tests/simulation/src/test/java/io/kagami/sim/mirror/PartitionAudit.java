@@ -281,7 +281,7 @@ final class PartitionAudit {
     /** What the source lacks after a handover is restored in another epoch. A transaction whose marker lies above it may become padding. */
     private static boolean isHistory(Stored added, Stored earlier) {
         return isPadding(added)
-                ? earlier.header().isTransactional()
+                ? earlier.header().isTransactional() || isPadding(earlier)
                 : contents(earlier.records()).containsAll(contents(added.records()));
     }
 
@@ -315,7 +315,8 @@ final class PartitionAudit {
                     at.removed()
                             || deleted
                             || (at.next() <= log.compactedTo() && isObsolete(at, log))
-                                                        // It lacks what its predecessor had compacted. The undo's own audit counts the live records.
+                            // It lacks what its predecessor had compacted. The undo's own audit counts the live
+                            // records.
                             || (compacted && isReinstated())
                             || isReplacedWithoutTrace(at)
                             || auditor.stores().inLedger(topic.id(), number, Math.max(from, at.base()), at.next() - 1),
@@ -403,7 +404,7 @@ final class PartitionAudit {
             if (!gone.isEmpty()) {
                 visible.tailMap(gone.get(0).base()).clear();
                 if (topic.role().lastStop().isUndo()) {
-                                        // The originals of a handover replace the copied-back part of a compacted log.
+                    // The originals of a handover replace the copied-back part of a compacted log.
                     gone.stream()
                             .filter(batch -> !compacted || batch.next() > handedOverEnd())
                             .forEach(rewritten::add);

@@ -114,7 +114,7 @@ class UndoTest {
         simulate(world -> {
             long offset = mirror(world);
             world.log(0).trim(offset);
-                        world.mirror.awaitEqual();
+            world.mirror.awaitEqual();
             deleteOnSource(world);
             world.mirror.run(SYNCS_MS);
             ok(world.operator.stop(TOPIC));

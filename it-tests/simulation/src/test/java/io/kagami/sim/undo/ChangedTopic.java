@@ -217,7 +217,7 @@ final class ChangedTopic {
     List<Row> onKagami() {
         List<Row> rows = new ArrayList<>(consume());
         KeptReader kept = new KeptReader(world.mirror.operator);
-        kept.rangesOf(name).forEach(range -> rows.addAll(rows(range.partition(), kept.read(range))));
+        kept.rangesOf(name).forEach(range -> rows.addAll(rows(range.partition(), kept.read(range, compacted))));
         // A range ends when its records are mirrored back.
         rows.addAll(consume());
         return rows.stream().distinct().toList();

@@ -31,6 +31,7 @@ final class Incident {
     private final ReadableAudit readable;
     private long seenAccepts;
     private boolean accepted;
+    private boolean lostSuccessor;
 
     /** @param sinceMs for how long the source has responded so far */
     Incident(UndoWorld world, ChangedTopic topic, long sinceMs, Long pointMs, boolean fillsDisks) {
@@ -56,6 +57,15 @@ final class Incident {
         mistakes.add(mistake);
         readable.onMistake(mistake, earlier);
         return true;
+    }
+
+    void onMistakeInUndo() {
+        lostSuccessor |= mistakes.contains(Mistake.RECREATE);
+    }
+
+    /** Whether the source may have lost records of a new topic before the undo has appended them. Those stay in kept ranges. */
+    boolean hasLostSuccessor() {
+        return lostSuccessor;
     }
 
     private long accepts() {
@@ -135,8 +145,10 @@ final class Incident {
 
         List<String> values = after.rows().stream().map(Row::value).toList();
         require(
-                values.containsAll(
-                        topic.live(appended, List.of()).stream().map(Row::value).toList()),
+                values.containsAll(topic.live(appended, List.of()).stream()
+                        .filter(row -> !lostSuccessor || later.contains(row))
+                        .map(Row::value)
+                        .toList()),
                 Invariant.UNDONE,
                 () -> "lacks some of the later " + appended + " in " + after);
         require(Set.copyOf(values).size() == values.size(), Invariant.UNDONE, () -> "repeats records: " + after);

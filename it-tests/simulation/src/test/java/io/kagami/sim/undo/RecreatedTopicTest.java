@@ -1,10 +1,5 @@
 package io.kagami.sim.undo;
 
-import io.kagami.broker.metadata.core.TopicImage;
-import org.apache.kafka.common.TopicPartition;
-import io.kagami.broker.metadata.core.OwnTopics;
-import java.util.function.BooleanSupplier;
-import io.kagami.sim.bucket.KeptSurvival;
 import static io.kagami.sim.mirror.Operator.ok;
 import static io.kagami.sim.undo.UndoWorld.GROUP;
 import static io.kagami.sim.undo.UndoWorld.PARTITIONS;
@@ -15,12 +10,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.kagami.broker.BrokerAccess;
+import io.kagami.broker.metadata.core.OwnTopics;
+import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.status.KeptItem;
 import io.kagami.protocol.status.KeptItem.Cause;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.sim.bucket.KeptSurvival;
 import io.kagami.sim.undo.UndoWorld.Snapshot;
 import io.kagami.sim.world.Node;
 import java.util.ArrayList;
@@ -28,7 +26,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
@@ -139,7 +139,7 @@ class RecreatedTopicTest {
         });
     }
 
-        @Test
+    @Test
     void theOldTopicOutlastsEachDiskAndTheCluster() {
         UndoWorld.withBackup(3, world -> {
             Snapshot before = mirrored(world);
@@ -152,7 +152,7 @@ class RecreatedTopicTest {
         });
     }
 
-        private static List<TopicImage> topics(UndoWorld world, boolean kept) {
+    private static List<TopicImage> topics(UndoWorld world, boolean kept) {
         return world.simulated.image().topics().values().stream()
                 .filter(topic -> OwnTopics.isKept(topic.name()) == kept)
                 .toList();
@@ -160,7 +160,8 @@ class RecreatedTopicTest {
 
     private static void reassign(UndoWorld world, TopicImage topic, List<Integer> replicas) {
         IntStream.range(0, topic.partitions())
-                .forEach(number -> world.applications.admin.reassign(new TopicPartition(topic.name(), number), replicas));
+                .forEach(number ->
+                        world.applications.admin.reassign(new TopicPartition(topic.name(), number), replicas));
     }
 
     @Test
@@ -173,7 +174,8 @@ class RecreatedTopicTest {
                     .anyMatch(range -> range.partition(0).replicas().contains(3));
 
             topics(world, false)
-                    .forEach(topic -> reassign(world, topic, topic.name().equals(TOPIC) ? List.of(1, 2, 3) : remaining));
+                    .forEach(
+                            topic -> reassign(world, topic, topic.name().equals(TOPIC) ? List.of(1, 2, 3) : remaining));
             world.mirror.run(SYNCS_MS);
             assertThat(onThird.getAsBoolean()).isTrue();
 

@@ -1,6 +1,5 @@
 package io.kagami.sim.undo;
 
-import io.kagami.broker.bucket.format.PointKey;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
@@ -84,6 +83,7 @@ final class UndoSwarm {
 
     private final boolean expires;
     private final boolean fillsDisks;
+    private final boolean returnsToPoints;
     private final List<ChangedTopic> topics = new ArrayList<>();
     private final Map<String, Incident> incidents = new TreeMap<>();
     private int created;
@@ -100,6 +100,11 @@ final class UndoSwarm {
         if (nodes > 1) {
             kinds.addAll(Fault.draw(random));
             kinds.add(Fault.EMPTY_DISK);
+        }
+        // In so short a history, nothing tells a wrong clock from a right one.
+        this.returnsToPoints = backup && random.nextInt(3) > 0;
+        if (returnsToPoints) {
+            kinds.remove(Fault.CLOCK_JUMP);
         }
         this.fillsDisks = kinds.contains(Fault.FULL_DISKS);
         this.expires = random.nextInt(3) > 0;
@@ -228,13 +233,9 @@ final class UndoSwarm {
         awaitStandby(topic);
         mirror.run(UndoWorld.SYNCS_MS);
         Long pointMs = null;
-        if (world.bucket != null && random.nextBoolean()) {
+        if (returnsToPoints && random.nextInt(3) > 0) {
             world.bucket.awaitPoint();
-            PointKey point = world.bucket.awaitPoint();
-            // An undo goes back behind every point with a later time, also if a wrong clock has dated it.
-            boolean latest = world.bucket.points().stream()
-                    .allMatch(other -> other.round() >= point.round() || other.timeMs() <= point.timeMs());
-            pointMs = latest ? point.timeMs() : null;
+            pointMs = world.bucket.awaitPoint().timeMs();
             mirror.run(3_000);
         }
         Incident incident = new Incident(world, topic, respondedMs, pointMs, fillsDisks);
@@ -440,7 +441,11 @@ final class UndoSwarm {
             loseDisk();
         }
         TopicImage topic = mirror.topic(name);
-        if (IntStream.range(0, 3).anyMatch(attempt -> tryMistake(incident)) && topic != null) {
+        boolean mistaken = IntStream.range(0, 3).anyMatch(attempt -> tryMistake(incident));
+        if (mistaken) {
+            incident.onMistakeInUndo();
+        }
+        if (mistaken && topic != null) {
             if (!topic.mirrored()) {
                 reached.accept(Reached.MISTAKE_IN_UNDO);
             } else if (copiesBack(topic)) {
@@ -470,7 +475,7 @@ final class UndoSwarm {
         return lost;
     }
 
-        /** Each undo reverses one recreation, and tells the operator to repeat it. */
+    /** Each undo reverses one recreation, and tells the operator to repeat it. */
     private static boolean leavesEarlier(MirrorResponse response) {
         return response.topics().stream()
                 .flatMap(result -> result.causes().stream())
@@ -491,8 +496,7 @@ final class UndoSwarm {
         List<MirrorResponse> responses = new ArrayList<>();
         Runnable command = () -> responses.add(sendUndo(incident));
         BooleanSupplier ended = () -> responses.stream()
-                                .anyMatch(response -> (Operator.errorOf(response) == 0 && !leavesEarlier(response))
-
+                .anyMatch(response -> (Operator.errorOf(response) == 0 && !leavesEarlier(response))
                         || UndoWorld.codes(response).contains(StatusCode.UNDO_NOTHING));
 
         storm();
@@ -519,6 +523,7 @@ final class UndoSwarm {
         awaitNothingKept(topic, left -> {
             // An undo that starts over keeps what its first attempt has written to a recreated topic.
             if (incident.pointMs != null
+                    || incident.hasLostSuccessor()
                     || (disturbed && left.stream().allMatch(item -> item.cause() == KeptItem.Cause.TAIL))) {
                 acceptListed(incident, () -> {});
             }
