@@ -15,6 +15,7 @@ import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.client.ReadCommitted;
+import io.kagami.sim.fault.Health;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.undo.UndoWorld.Snapshot;
 import io.kagami.sim.world.Node;
@@ -127,6 +128,33 @@ class UndoToPointTest {
 
     @Test
     @Tag("full")
+    void valuesThatOnlyTheFollowersHaveReplacedReturnAlthoughTheLeaderDies() {
+        UndoWorld.withBackup(3, world -> {
+            Snapshot before = compacted(world);
+            long timeMs = point(world);
+            Node leader = world.mirror.leader(TOPIC, 0);
+            leader.settings().put("log.cleaner.enable", "false");
+            leader.writeConfig();
+            world.mirror.crash(false);
+            Health.awaitRecovery(world.simulated);
+            world.mirror.await("the preferred leader", 600_000, () -> world.mirror.leader(TOPIC, 0) == leader);
+            writeBadRecords(world);
+            world.mirror.run(60_000);
+            assertThat(world.onKagami(0)).containsKey(0L);
+
+            MirrorResponse undone = world.undoDespite(
+                    timeMs, () -> world.mirror.topic(TOPIC).role().isPushed(), () -> {
+                        world.mirror.kill(leader, false);
+                        world.mirror.run(SYNCS_MS);
+                        world.mirror.restartAll();
+                    });
+
+            requireUndone(world, undone, before);
+        });
+    }
+
+    @Test
+    @Tag("full")
     void anOffloadedTopicReturns() {
         UndoWorld.withBackup(3, world -> {
             world.mirror.configs.put("topics.offload", TOPIC);
@@ -227,8 +255,9 @@ class UndoToPointTest {
             writeBadRecords(world);
 
             MirrorResponse response = world.undoDespite(
-                    timeMs, () -> world.mirror.topic(TOPIC).role().isPushed(), () -> world.log(0)
-                            .put(world.record("late", "v")));
+                    timeMs,
+                    () -> world.mirror.topic(TOPIC).role().isPushed(),
+                    () -> world.log(0).put(world.record("late", "v")));
 
             assertThat(codes(ok(response))).startsWith(StatusCode.UNDONE).contains(StatusCode.PUSH_SALVAGED);
             assertThat(world.snapshot()).isEqualTo(before);

@@ -157,10 +157,14 @@ final class UndoSteps {
                 .thenCompose(done -> pad(point.endOffset()));
     }
 
-    /** Whether neither compaction nor a deletion has removed a record of the point, unless it has expired. */
+    /**
+     * Whether neither compaction nor a deletion has removed a record of the point, unless it has expired. Each replica compacts by itself, and one that
+     * was copied from another does not know how far that was compacted, so no compacted log counts.
+     */
     private CompletableFuture<Boolean> hasAllOf(Rewind point, Position log, Source backup) {
         LogView view = view();
-        if (log.endOffset() < point.endOffset()
+        if ((mirror.compacted(id.topic()) && log.endOffset() > point.endOffset())
+                || log.endOffset() < point.endOffset()
                 || log.startOffset() > point.endOffset()
                 || Math.max(view.replacedTo(), view.removals().endOffset()) > point.compactedMax()) {
             return completedFuture(false);
