@@ -149,13 +149,16 @@ class SourceFailuresIT {
             produce(three.bootstrap(), on, 5, "instead");
 
             same(three, on);
-            assertThat(operator.ledger(on)).singleElement().satisfies(entry -> assertThat(entry)
-                    .containsEntry("kind", "TRUNCATED")
-                    .hasEntrySatisfying(
-                            "firstOffset", at -> assertThat(number(at)).isEqualTo(50))
-                    .hasEntrySatisfying(
-                            "lastOffset", at -> assertThat(number(at)).isEqualTo(69))
-                    .hasEntrySatisfying("salvaged", file -> assertThat(file).isNotNull()));
+            assertThat(operator.ledger(on))
+                    .singleElement()
+                    .satisfies(entry -> assertThat(entry)
+                            .containsEntry("kind", "TRUNCATED")
+                            .hasEntrySatisfying(
+                                    "firstOffset", at -> assertThat(number(at)).isEqualTo(50))
+                            .hasEntrySatisfying(
+                                    "lastOffset", at -> assertThat(number(at)).isEqualTo(69))
+                            .hasEntrySatisfying(
+                                    "salvaged", file -> assertThat(file).isNotNull()));
             MirrorPartitionDescription failed = operator.becomes("three", off, 0, OnScriptedSource::failedForGood);
             Notices.assertDiverged(failed.error(), 50, 70);
             assertThat(Reading.all(kagami.bootstrap(), off, "read_uncommitted"))
@@ -211,11 +214,13 @@ class SourceFailuresIT {
         assertThat(committed.leaderEpoch().orElseThrow()).isGreaterThanOrEqualTo(10);
         same(three, topic);
         try (Admin admin = Fill.admin(kagami.bootstrap())) {
-            Eventually.succeeds(PATIENCE, () -> assertThat(
-                            get(admin.listConsumerGroupOffsets("g-" + topic).partitionsToOffsetAndMetadata())
+            Eventually.succeeds(
+                    PATIENCE,
+                    () -> assertThat(get(admin.listConsumerGroupOffsets("g-" + topic)
+                                            .partitionsToOffsetAndMetadata())
                                     .get(partition)
                                     .offset())
-                    .isEqualTo(30));
+                            .isEqualTo(30));
         }
         produce(three.bootstrap(), topic, 5, "for the consumer here");
         // without a policy for offsets out of range: a reset would be an error
@@ -230,7 +235,8 @@ class SourceFailuresIT {
         }
         operator.done(PrivateApi.STOP_MIRROR_TOPICS, "three", topic);
         produce(kagami.bootstrap(), topic, 5, "written here");
-        assertThat(readAndCommit(kagami.bootstrap(), topic, 5).offset()).isEqualTo(41);
+        // The failover has left an offset gap.
+        assertThat(readAndCommit(kagami.bootstrap(), topic, 5).offset()).isEqualTo(1_040);
     }
 
     /** As a member of the group, where it stands; the commit that it leaves. */
@@ -252,7 +258,7 @@ class SourceFailuresIT {
     }
 
     @Test
-    void m11_aTopicCreatedAnewAndOneDeletedAtTheSourceFailAndKeepTheirRecords(SourceKafka shared) {
+    void m11_aDeletedTopicFailsAndKeepsItsRecordsAndARecreatedOneIsMirroredAnew(SourceKafka shared) {
         String anew = "created-anew";
         String gone = "deleted";
         operator.create("shared-topics", shared.bootstrap());
@@ -268,13 +274,10 @@ class SourceFailuresIT {
         produce(shared.bootstrap(), anew, 30, "new");
         MirrorPartitionDescription failed = operator.becomes("shared-topics", gone, 0, OnScriptedSource::failedForGood);
         assertThat(failed.error()).isEqualTo(StatusCode.TOPIC_DELETED.of());
-        failed = operator.becomes("shared-topics", anew, 0, OnScriptedSource::failedForGood);
-        assertThat(failed.error().code()).isIn("TOPIC_RECREATED", "SOURCE_OFFSET_DECREASED", "TOPIC_DELETED");
-        for (String topic : List.of(anew, gone)) {
-            assertThat(Reading.all(kagami.bootstrap(), topic, "read_uncommitted"))
-                    .hasSize(1 + 10)
-                    .noneMatch(line -> line.contains("new"));
-        }
+        assertThat(Reading.all(kagami.bootstrap(), gone, "read_uncommitted")).hasSize(1 + 10);
+        operator.becomes("shared-topics", anew, 0, partition -> partition.destinationOffset() == 30);
+        assertThat(Reading.all(kagami.bootstrap(), anew, "read_uncommitted"))
+                .isEqualTo(Reading.all(shared.bootstrap(), anew, "read_uncommitted"));
     }
 
     /** Both at once: the start of the source's log is above our end, and inside of a batch. */
@@ -301,10 +304,14 @@ class SourceFailuresIT {
         operator.done(PrivateApi.RESUME_MIRROR_TOPICS, "shared-gap", topic);
         Eventually.mirrored(PATIENCE, shared.bootstrap(), kagami.bootstrap(), List.of(topic));
         Eventually.succeeds(PATIENCE, () -> RawComparer.assertIdentical(shared.bootstrap(), kagami.bootstrap(), topic));
-        assertThat(operator.ledger(topic)).singleElement().satisfies(entry -> assertThat(entry)
-                .containsEntry("kind", "RETENTION_GAP")
-                .hasEntrySatisfying("firstOffset", at -> assertThat(number(at)).isEqualTo(10))
-                .hasEntrySatisfying("lastOffset", at -> assertThat(number(at)).isEqualTo(36)));
+        assertThat(operator.ledger(topic))
+                .singleElement()
+                .satisfies(entry -> assertThat(entry)
+                        .containsEntry("kind", "RETENTION_GAP")
+                        .hasEntrySatisfying(
+                                "firstOffset", at -> assertThat(number(at)).isEqualTo(10))
+                        .hasEntrySatisfying(
+                                "lastOffset", at -> assertThat(number(at)).isEqualTo(36)));
         assertThat(Reading.all(kagami.bootstrap(), topic, "read_uncommitted"))
                 .isEqualTo(Reading.all(shared.bootstrap(), topic, "read_uncommitted"));
     }
@@ -334,8 +341,10 @@ class SourceFailuresIT {
             // without goodbye this time: leaders move by election
             three.kill(2);
             write(producer, "moving", Set.of(0, 1, 2));
-            Eventually.succeeds(PATIENCE, () -> assertThat(Eventually.ends(kagami.bootstrap(), List.of("moving")))
-                    .isEqualTo(Eventually.ends(three.bootstrap(), List.of("moving"))));
+            Eventually.succeeds(
+                    PATIENCE,
+                    () -> assertThat(Eventually.ends(kagami.bootstrap(), List.of("moving")))
+                            .isEqualTo(Eventually.ends(three.bootstrap(), List.of("moving"))));
             three.resume(2);
             write(producer, "alone", Set.of(0, 1, 2));
             same(three, "alone", "moving");

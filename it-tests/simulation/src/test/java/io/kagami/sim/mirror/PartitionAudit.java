@@ -39,6 +39,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Supplier;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.Record;
@@ -245,6 +246,8 @@ final class PartitionAudit {
         }
         if (origin == null) {
             boolean mayBeLocal = source.env.nowMs() - lastWritableMs < auditor.inFlightMs()
+                    // A point can be from before a recreation.
+                    || (topic.role().lastStop().isUndo() && origin(added, Uuid.ZERO_UUID) != null)
                     || ((added.header().isControlBatch() || added.next() <= handedOverEnd() || skipsSchemaIds(added))
                             && topic.desired() == Desired.STOPPED)
                     || (!fresh
@@ -369,7 +372,12 @@ final class PartitionAudit {
 
     /** The source's batch of which this is a copy, or null. */
     Batch origin(Stored batch) {
-        return source.origins(topic.name(), topic.sourceTopicId(), number).stream()
+        return origin(batch, topic.sourceTopicId());
+    }
+
+    /** @param sourceTopicId zero for any topic of the name */
+    private Batch origin(Stored batch, Uuid sourceTopicId) {
+        return source.origins(topic.name(), sourceTopicId, number).stream()
                 .flatMap(log -> log.writtenAt(batch.base()).stream())
                 .filter(candidate -> isCopy(batch, candidate))
                 .findFirst()

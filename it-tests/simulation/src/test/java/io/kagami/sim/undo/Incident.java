@@ -140,7 +140,13 @@ final class Incident {
                         .sorted(Comparator.comparingInt(Row::number))
                         .toList()
                 : List.of();
-        List<Row> lost = without(topic.live(before.rows(), appended), after.rows());
+        // A purged record that a full disk might have cost can return all the same, and replace an older one.
+        List<Row> replacing = pointMs == null
+                ? Stream.concat(appended.stream(), without(after.rows(), before.rows()).stream())
+                        .sorted(Comparator.comparingInt(Row::number))
+                        .toList()
+                : List.of();
+        List<Row> lost = without(topic.live(before.rows(), replacing), after.rows());
         require(lost.isEmpty(), Invariant.UNDONE, () -> "lacks " + lost + " in " + after);
 
         List<String> values = after.rows().stream().map(Row::value).toList();
