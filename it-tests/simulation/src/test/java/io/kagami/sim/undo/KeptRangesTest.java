@@ -269,6 +269,22 @@ class KeptRangesTest {
     }
 
     @Test
+    void aTopicThatIsRecreatedDuringItsCopyBackReturnsWhole() {
+        UndoWorld.simulate(1, world -> {
+            world.mirrorTopic(Map.of());
+            var before = world.snapshot().records();
+            undoWithoutCopyBack(world);
+            world.deleteOnSource();
+            world.source.create(TOPIC, 1);
+            world.mirror.run(SYNCS_MS);
+
+            ok(world.undo());
+
+            assertThat(world.snapshot().records()).isEqualTo(before);
+        });
+    }
+
+    @Test
     void anUndoCountsWhatAPurgeHasTakenFromACopyBack() {
         UndoWorld.simulate(1, world -> {
             world.mirrorTopic(Map.of());

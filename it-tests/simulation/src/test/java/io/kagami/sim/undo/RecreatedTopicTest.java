@@ -13,6 +13,7 @@ import io.kagami.broker.BrokerAccess;
 import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.Phase;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.status.KeptItem;
@@ -184,6 +185,25 @@ class RecreatedTopicTest {
 
             assertThat(new KeptSurvival(world.mirror, TOPIC, Cause.RECREATED).on(world.simulated.node(4)))
                     .isEqualTo(before.records().getFirst());
+        });
+    }
+
+    @Test
+    void aCopyStaysIfTheSourceDoesNotConfirmTheRecreation() {
+        UndoWorld.simulate(1, world -> {
+            mirrored(world);
+            Uuid copy = world.mirror.topic(TOPIC).id();
+            var original = world.source.topics.remove(TOPIC);
+            world.source.create(TOPIC, PARTITIONS);
+            world.mirror.await(
+                    "the failure",
+                    () -> world.mirror.states(TOPIC).stream().anyMatch(state -> state.phase() == Phase.FAILED));
+
+            world.source.topics.put(TOPIC, original);
+            world.mirror.run(SYNCS_MS);
+
+            assertThat(world.mirror.topic(TOPIC).id()).isEqualTo(copy);
+            assertThat(world.simulated.kept().ranges()).isEmpty();
         });
     }
 
