@@ -13,7 +13,6 @@ import io.kagami.it.support.ScriptedSource;
 import io.kagami.it.support.ScriptedSource.Log;
 import io.kagami.it.support.ScriptedSource.Topic;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
-import io.kagami.protocol.status.Remedy;
 import io.kagami.protocol.status.StatusCode;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -106,15 +105,19 @@ class HostileSourceIT extends OnScriptedSource {
         source.lie((node, api, request, honest) -> {
             if (node == 1 && api == ApiKeys.METADATA) {
                 looks.incrementAndGet();
-                ((MetadataResponseData) honest).topics().forEach(t -> t.partitions()
-                        .forEach(p -> p.setLeaderId(1).setLeaderEpoch(3)));
+                ((MetadataResponseData) honest)
+                        .topics()
+                        .forEach(t ->
+                                t.partitions().forEach(p -> p.setLeaderId(1).setLeaderEpoch(3)));
             } else if (node == 1 && api == ApiKeys.FETCH) {
-                ((FetchResponseData) honest).responses().forEach(t -> t.partitions().stream()
-                        .filter(p -> p.partitionIndex() == 0)
-                        .forEach(p -> {
-                            p.setErrorCode((short) 0).setHighWatermark(99);
-                            set(p, foreign);
-                        }));
+                ((FetchResponseData) honest)
+                        .responses()
+                        .forEach(t -> t.partitions().stream()
+                                .filter(p -> p.partitionIndex() == 0)
+                                .forEach(p -> {
+                                    p.setErrorCode((short) 0).setHighWatermark(99);
+                                    set(p, foreign);
+                                }));
             }
             return honest;
         });
@@ -132,8 +135,9 @@ class HostileSourceIT extends OnScriptedSource {
         mirrorIt();
         source.lie((node, api, request, honest) -> {
             if (api == ApiKeys.METADATA) {
-                ((MetadataResponseData) honest).topics().forEach(t -> t.partitions()
-                        .forEach(p -> p.setLeaderEpoch(1)));
+                ((MetadataResponseData) honest)
+                        .topics()
+                        .forEach(t -> t.partitions().forEach(p -> p.setLeaderEpoch(1)));
             }
             return honest;
         });
@@ -151,8 +155,9 @@ class HostileSourceIT extends OnScriptedSource {
         source.lie((node, api, request, honest) -> {
             if (api == ApiKeys.METADATA) {
                 looks.incrementAndGet();
-                ((MetadataResponseData) honest).topics().forEach(t -> t.partitions()
-                        .forEach(p -> p.setLeaderEpoch(3)));
+                ((MetadataResponseData) honest)
+                        .topics()
+                        .forEach(t -> t.partitions().forEach(p -> p.setLeaderEpoch(3)));
             }
             return honest;
         });
@@ -191,12 +196,13 @@ class HostileSourceIT extends OnScriptedSource {
                 log.append(5);
             });
         });
-        MirrorPartitionDescription p = becomes(0, OnScriptedSource::failedForGood);
-        assertThat(p.error().remedy()).contains(Remedy.REPLACE_TOPIC);
-        assertThat(p.destinationOffset()).isEqualTo(3);
+        becomes(0, anew -> anew.destinationOffset() == 8);
+        becomes(1, anew -> anew.destinationOffset() == 8);
         Eventually.succeeds(
-                SOON, () -> assertThat(operator.ledger(topic.name)).hasSize(2).allSatisfy(entry -> assertThat(entry)
-                        .containsEntry("kind", "SOURCE_RECREATED")));
+                SOON,
+                () -> assertThat(operator.ledger(topic.name))
+                        .hasSize(2)
+                        .allSatisfy(entry -> assertThat(entry).containsEntry("kind", "SOURCE_RECREATED")));
     }
 
     @Test
@@ -398,11 +404,13 @@ class HostileSourceIT extends OnScriptedSource {
         for (String where : List.of(place.get(), "0.0.0.0:" + source.port(2), kagami.bootstrap())) {
             place.set(where);
             source.change(() -> topic.logs.forEach(log -> log.append(1)));
-            Eventually.succeeds(SOON, () -> assertThat(described(1).notes()).anySatisfy(note -> {
-                assertThat(Notices.values(note, StatusCode.BROKER_NOT_RESPONDING))
-                        .containsEntry("broker", "2");
-                assertThat(note.values().get("reason")).contains("the source advertises this address", where);
-            }));
+            Eventually.succeeds(
+                    SOON,
+                    () -> assertThat(described(1).notes()).anySatisfy(note -> {
+                        assertThat(Notices.values(note, StatusCode.BROKER_NOT_RESPONDING))
+                                .containsEntry("broker", "2");
+                        assertThat(note.values().get("reason")).contains("the source advertises this address", where);
+                    }));
             assertThat(described(1).destinationOffset()).isEqualTo(3);
             becomes(0, p -> p.destinationOffset() == topic.log(0).end);
         }

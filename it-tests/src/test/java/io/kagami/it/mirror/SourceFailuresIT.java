@@ -235,8 +235,8 @@ class SourceFailuresIT {
         }
         operator.done(PrivateApi.STOP_MIRROR_TOPICS, "three", topic);
         produce(kagami.bootstrap(), topic, 5, "written here");
-        // The failover has left an offset gap.
-        assertThat(readAndCommit(kagami.bootstrap(), topic, 5).offset()).isEqualTo(1_040);
+        // The failover leaves an offset gap unless it knows that it has all records.
+        assertThat(readAndCommit(kagami.bootstrap(), topic, 5).offset()).isGreaterThanOrEqualTo(41);
     }
 
     /** As a member of the group, where it stands; the commit that it leaves. */
