@@ -90,6 +90,10 @@ final class AdviceAudit {
     private Map<String, String> superseded = Map.of();
 
     private boolean hasCompacted;
+
+    /** The documented limit: another producer has displaced these pushed records, so they are in the origin's tail too. */
+    private final Set<String> displaced = new HashSet<>();
+
     private boolean hadMistake;
     private boolean mistakeInStep;
     private List<Row> inRanges = List.of();
@@ -169,9 +173,20 @@ final class AdviceAudit {
             intended = origin.target.configs(topic);
             hasCompacted |= compacts(intended);
         }
-        onOrigin = rows(origin.consume(topic));
+        List<Row> originNow = rows(origin.consume(topic));
+        markDisplaced(originNow);
+        onOrigin = originNow;
         markRemovable(onOrigin, onOrigin);
         markRemovable(onKagami, onKagami);
+    }
+
+    private void markDisplaced(List<Row> originNow) {
+        Set<String> earlier = values(onOrigin.stream());
+        originNow.stream()
+                .filter(row -> !earlier.contains(row.value())
+                        && onKagami.stream()
+                                .anyMatch(own -> own.value().equals(row.value()) && own.offset() < row.offset()))
+                .forEach(row -> displaced.add(row.value()));
     }
 
     private void markRemovable(List<Row> rows, List<Row> later) {
@@ -216,6 +231,9 @@ final class AdviceAudit {
         List<Row> kagamiNow = image == null ? List.of() : consumeOnKagami();
         List<Row> rangesNow = readRanges(range -> true);
         List<Row> originNow = rows(origin.consume(topic));
+        if (!preview.undoes()) {
+            markDisplaced(originNow);
+        }
         checkRecords(step, "Kagami", kagamiNow);
         checkRecords(step, origin, originNow);
         if (image != null) {
@@ -296,7 +314,9 @@ final class AdviceAudit {
                 step,
                 rows.stream().allMatch(row -> row.value().startsWith(origin.mirror + "-")),
                 () -> cluster + " serves records of " + other + ": " + rows);
-        require(step, values(rows.stream()).size() == rows.size(), () -> cluster + " repeats records: " + rows);
+        List<Row> unique =
+                rows.stream().filter(row -> !displaced.contains(row.value())).toList();
+        require(step, values(unique.stream()).size() == unique.size(), () -> cluster + " repeats records: " + rows);
     }
 
     private static List<Row> missing(List<Row> before, Set<String> now, Predicate<Row> excused) {

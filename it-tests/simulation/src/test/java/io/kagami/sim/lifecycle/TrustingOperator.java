@@ -130,7 +130,11 @@ final class TrustingOperator {
         steps.take(site, order, previews, () -> {
             Map<String, List<Notice>> shown = new HashMap<>();
             if (order.hasPreview()) {
-                send(site, order.dryRun()).topics().forEach(result -> shown.put(result.topic(), result.causes()));
+                MirrorResponse dryRun = send(site, order.dryRun());
+                if (dryRun.errorCode() != 0) {
+                    return;
+                }
+                dryRun.topics().forEach(result -> shown.put(result.topic(), result.causes()));
             }
             if (shown.values().stream()
                     .flatMap(List::stream)

@@ -374,15 +374,23 @@ class UndoMistakesTest {
             Snapshot newer = world.snapshot();
             ok(world.undoDespite(
                     null,
-                    () -> switch (moment) {
-                        case STOPPING -> !world.mirror.topic(TOPIC).mirrored();
-                        case APPENDED -> world.mirror.log(TOPIC, 0).end() > end + 1;
-                        case DELETED ->
-                            !world.source.topics.containsKey(TOPIC)
-                                    || !world.source.topics.get(TOPIC).id.equals(recreated);
-                        case PUSHED -> world.mirror.topic(TOPIC).role().isPushed();
-                        case HANDING_OVER -> world.mirror.topic(TOPIC).role().isHandingOver();
-                    },
+                    // The name has no topic for a moment, while one copy replaces the other.
+                    () -> world.mirror.topic(TOPIC) != null
+                            && world.mirror.log(TOPIC, 0) != null
+                            && switch (moment) {
+                                case STOPPING -> !world.mirror.topic(TOPIC).mirrored();
+                                case APPENDED -> world.mirror.log(TOPIC, 0).end() > end + 1;
+                                case DELETED ->
+                                    !world.source.topics.containsKey(TOPIC)
+                                            || !world.source
+                                                    .topics
+                                                    .get(TOPIC)
+                                                    .id
+                                                    .equals(recreated);
+                                case PUSHED -> world.mirror.topic(TOPIC).role().isPushed();
+                                case HANDING_OVER ->
+                                    world.mirror.topic(TOPIC).role().isHandingOver();
+                            },
                     () -> world.mirror.crash(true)));
             requireAppended(world, before, newer);
         });
