@@ -133,8 +133,11 @@ interface Site extends AutoCloseable {
         });
         changes.values().removeIf(Collection::isEmpty);
         Fill.get(admin().incrementalAlterConfigs(changes).all());
-        Eventually.succeeds(PATIENCE, () -> configs(wanted.keySet())
-                .forEach((topic, config) -> assertThat(overrides(config)).isEqualTo(wanted.get(topic))));
+        Eventually.succeeds(
+                PATIENCE,
+                () -> configs(wanted.keySet())
+                        .forEach(
+                                (topic, config) -> assertThat(overrides(config)).isEqualTo(wanted.get(topic))));
     }
 
     default void delete(List<String> topics) {
