@@ -3,6 +3,7 @@ package io.kagami.broker.mirror.kept;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.ConfigRecord.TopicConfigChanged;
 import io.kagami.broker.metadata.core.KeptLogs;
 import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.metadata.core.PartitionId;
@@ -23,6 +24,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.kafka.common.config.TopicConfig;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -133,7 +135,17 @@ final class KeptUpkeep {
                         || (segments.size() > 1 && segments.get(1).baseOffset() <= first))) {
             return log.deleteRecords(first);
         }
+        // No tool can reach the range's configs, so it must return from the bucket with its origin.
+        Map<String, String> offloading = image.topic(range.origin().topicId())
+                .map(origin -> offloading(origin.configs()))
+                .orElse(null);
+        if (offloading != null
+                && !offloading.equals(offloading(
+                        KeptLogs.topic(image, range.name()).orElseThrow().configs()))) {
+            return leader.cluster().propose(new TopicConfigChanged(log.topicId(), offloading));
+        }
         Optional<List<Integer>> replicas = wantedReplicas(image, range);
+
         if (replicas.isPresent()) {
             return leader.cluster()
                     .propose(new ReplicationChange.PartitionsReassigned(List.of(
@@ -147,6 +159,11 @@ final class KeptUpkeep {
                     .thenCompose(tally -> replace(range, Optional.of(range.upTo(range.toOffset(), tally))));
         }
         return completedFuture(null);
+    }
+
+    private static Map<String, String> offloading(Map<String, String> configs) {
+        String key = TopicConfig.REMOTE_LOG_STORAGE_ENABLE_CONFIG;
+        return Map.of(key, configs.getOrDefault(key, "false"));
     }
 
     private CompletionStage<Void> replace(KeptRange expected, Optional<KeptRange> next) {

@@ -34,8 +34,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Tag;
@@ -534,6 +536,27 @@ class KeptRangesTest {
             world.mirror.await(
                     "the end of the range",
                     () -> on(world, node, Cause.HANDOVER).isEmpty());
+        });
+    }
+
+    @Test
+    void aRangeStopsOffloadingWithItsOrigin() {
+        UndoWorld.withBackup(1, world -> {
+            world.mirror.configs.put("topics.offload", TOPIC);
+            world.mirrorTopic(Map.of());
+            keep(world, Cause.UNREAD_DELETED);
+            String name = world.simulated.kept().ranges().getFirst().name();
+            Supplier<String> enabled = () -> KeptLogs.topic(world.simulated.image(), name)
+                    .orElseThrow()
+                    .configs()
+                    .get("remote.storage.enable");
+            assertThat(enabled.get()).isEqualTo("true");
+
+            ok(world.mirror.operator.stop(TOPIC));
+            world.applications.alterConfig(ConfigResource.Type.TOPIC, TOPIC, "remote.storage.enable", "false");
+            world.mirror.run(SYNCS_MS);
+
+            assertThat(enabled.get()).isEqualTo("false");
         });
     }
 
