@@ -87,6 +87,7 @@ enum Advice {
             case SALVAGE_TAIL, MOVE_PRODUCERS, SALVAGE_SCHEMAS_FIRST -> List.of(SALVAGE);
             case STOP_TOPIC, DELETE_KEPT_RECORDS, DECIDE_ON_PREDECESSOR -> List.of(UNDO, ACCEPT);
             case ACCEPT_GAP -> List.of(UNDO);
+            case PRODUCE_KEYS_AGAIN -> List.of(ACCEPT);
             case REPLACE_TOPIC -> List.of(UNDO, ACCEPT, DELETE_TOPIC);
             case STOP_CONSUMERS -> List.of(ADD_FORCE);
             case REPAIR_CLEANER -> List.of(PUSH_OFF, RECREATE);
