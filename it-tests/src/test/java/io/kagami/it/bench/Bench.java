@@ -37,7 +37,9 @@ public final class Bench {
             return;
         }
         if (options.listOnly()) {
-            rows.forEach(row -> System.out.println(row.name() + (row.ofTargets() ? "  (of the targets)" : "")));
+            List<String> ofTargets = Targets.rows();
+            rows.forEach(row ->
+                    System.out.println(row.name() + (ofTargets.contains(row.name()) ? "  (of the targets)" : "")));
             return;
         }
         if (!options.reportOnly()) {

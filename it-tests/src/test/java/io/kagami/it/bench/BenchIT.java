@@ -64,10 +64,11 @@ class BenchIT {
 
         Results results = Results.open(dir.resolve("results.jsonl"));
         for (PushRow row : PushRow.ALL) {
-            assertThat(row.systems()).allSatisfy(system -> assertThat(results.spread(row.name(), system, "MB/s")
-                            .orElseThrow()
-                            .median())
-                    .isPositive());
+            assertThat(row.systems())
+                    .allSatisfy(system -> assertThat(results.spread(row.name(), system, "MB/s")
+                                    .orElseThrow()
+                                    .median())
+                            .isPositive());
         }
         assertThat(results.spread(PushRow.DISTANT.name(), Systems.KAGAMI, LinkRow.SHARE))
                 .isPresent();
@@ -99,6 +100,20 @@ class BenchIT {
                         .orElseThrow()
                         .median())
                 .isEqualTo(SlowProviderRow.CLIENTS);
+    }
+
+    @Test
+    void theLagBesideCommandsIsMeasured() throws Exception {
+        Options options = options(
+                "--rows", CommandsLagRow.NAME, "--topics", "20", "--turn", "1", "--warm-up", "0", "--runs", "1");
+        assertThat(Bench.run(options, Catalogue.choose(options))).isEmpty();
+
+        Results results = Results.open(dir.resolve("results.jsonl"));
+        assertThat(List.of(CommandsLagRow.RATIO, "longest check s", "longest verify s", "longest scrape s"))
+                .allSatisfy(figure -> assertThat(results.spread(CommandsLagRow.NAME, Systems.KAGAMI, figure))
+                        .isPresent());
+        assertThat(results.spread(CommandsLagRow.NAME, Systems.KAGAMI, CommandsLagRow.FAILED))
+                .contains(Spread.of(0));
     }
 
     @Test

@@ -175,7 +175,9 @@ class BenchTest {
         assertThat(names("--rows", "catchup-none")).containsExactly("catchup-none-6", "catchup-none-1");
         assertThat(names("--rows", "catchup", "--codec", "zstd", "--partitions", "1"))
                 .containsExactly("catchup-zstd-1");
-        assertThat(names("--rows", "targets")).contains("catchup-zstd-6").doesNotContain("catchup-lz4-6");
+        assertThat(names("--rows", "targets"))
+                .contains("catchup-none-6", "stored-1k-crash-1x", "stored-1k-failover-1x")
+                .doesNotContain("catchup-zstd-6");
         assertThat(names("--rows", "all")).doesNotHaveDuplicates().hasSameSizeAs(Catalogue.all());
         assertThatThrownBy(() -> names("--rows", "nothing")).hasMessageContaining("nothing");
     }
@@ -193,6 +195,7 @@ class BenchTest {
     @Test
     void aWrongFlagIsNamed() {
         assertThatThrownBy(() -> options("--size", "large")).hasMessageContaining("--size");
+        assertThatThrownBy(() -> options("--segment-size", "2048")).hasMessageContaining("--segment-size");
         assertThatThrownBy(() -> options("--sise", "1")).hasMessageContaining("--sise");
         assertThatThrownBy(() -> Options.parse(List.of("--runs"), dir)).hasMessageContaining("--runs");
     }
@@ -200,37 +203,35 @@ class BenchTest {
     @Test
     void everyTargetSaysWhatWasMeasuredAndWhetherItHolds() throws IOException {
         Results results = Results.open(dir.resolve("results.jsonl"));
-        assertThat(verdict(results, "catchup-none-6 MB/s against mm2")).isEqualTo("not measured");
-        results.add(new Measurement("catchup-none-6", Systems.KAGAMI, 1, Map.of("MB/s", 400.0)));
-        results.add(new Measurement("catchup-none-6", Systems.MM2, 1, Map.of("MB/s", 100.0)));
-        assertThat(verdict(results, "catchup-none-6 MB/s against mm2")).isEqualTo("MISSED");
-        results.add(new Measurement("catchup-none-6", Systems.MM2, 2, Map.of("MB/s", 40.0)));
-        results.add(new Measurement("catchup-none-6", Systems.MM2, 3, Map.of("MB/s", 60.0)));
-        assertThat(verdict(results, "catchup-none-6 MB/s against mm2")).isEqualTo("must holds");
-        results.add(new Measurement("start", Systems.KAGAMI, 1, Map.of("serving after s", 0.5)));
-        assertThat(verdict(results, "start of an empty broker")).isEqualTo("aim reached");
+        String target = "move-none-6 MB/s against mm2";
+        results.add(new Measurement("move-none-6", Systems.KAGAMI, 1, Map.of("MB/s", 150.0, "peak RSS MiB", 300.0)));
+        assertThat(verdict(results, target)).isEqualTo("not measured");
+        results.add(new Measurement("move-none-6", Systems.MM2, 1, Map.of("MB/s", 100.0)));
+        assertThat(verdict(results, target)).isEqualTo("MISSED");
+        results.add(new Measurement("move-none-6", Systems.MM2, 2, Map.of("MB/s", 40.0)));
+        results.add(new Measurement("move-none-6", Systems.MM2, 3, Map.of("MB/s", 60.0)));
+        assertThat(verdict(results, target)).isEqualTo("must holds");
+        assertThat(verdict(results, "move-none-6 peak RSS MiB")).isEqualTo("aim reached");
     }
 
     @Test
-    void aLongCopyNeedsItsSizeAndMayBeLimitedByTheDisk() throws IOException {
+    void aStartIsComparedWithKafkaAndWithATenthOfTheData() throws IOException {
         Results results = Results.open(dir.resolve("results.jsonl"));
-        results.add(new Measurement("catchup-none-1", Systems.KAGAMI, 1, Map.of("log MB/s", 900.0, "log GiB", 2.0)));
-        results.add(new Measurement("catchup-none-1", Systems.FOLLOWER, 1, Map.of("log MB/s", 100.0)));
-        assertThat(verdict(results, "catchup-none-1 at 4 GiB against follower")).isEqualTo("not measured");
-        results.add(new Measurement("catchup-tiny-6", Systems.KAGAMI, 1, Map.of("log MB/s", 460.0, "log GiB", 4.0)));
-        results.add(new Measurement("catchup-tiny-6", Systems.FOLLOWER, 1, Map.of("log MB/s", 450.0)));
-        assertThat(verdict(results, "catchup-tiny-6 at 4 GiB against follower")).isEqualTo("MISSED");
-        results.add(new Measurement("catchup-tiny-6", Systems.WRITE, 1, Map.of("log MB/s", 500.0)));
-        assertThat(verdict(results, "catchup-tiny-6 at 4 GiB against follower")).isEqualTo("must holds (disk-bound)");
+        results.add(new Measurement("stored-1k-crash-1x", Systems.KAGAMI, 1, Map.of(SlowDisk.READ, 100.0)));
+        results.add(new Measurement("stored-1k-crash-10x", Systems.KAGAMI, 1, Map.of(SlowDisk.READ, 160.0)));
+        results.add(new Measurement("stored-1k-crash-10x", Systems.KAFKA, 1, Map.of(SlowDisk.READ, 20_000.0)));
+        assertThat(verdict(results, "stored-1k-crash-10x disk read MB against kafka"))
+                .isEqualTo("aim reached");
+        assertThat(verdict(results, "stored-1k-crash-10x disk read MB against a tenth"))
+                .isEqualTo("MISSED");
     }
 
     @Test
-    void theAimForLagDependsOnTheRoundTrip() throws IOException {
+    void aTargetWithOnlyAnAimIsNeverMissed() throws IOException {
         Results results = Results.open(dir.resolve("results.jsonl"));
-        results.add(new Measurement("link-80ms-6", Systems.KAGAMI, 1, Map.of(LagProbe.P99, 400.0)));
-        results.add(new Measurement("link-200ms-6", Systems.KAGAMI, 1, Map.of(LagProbe.P99, 400.0)));
-        assertThat(verdict(results, "link-80ms-6 caught-up lag p99")).isEqualTo("must holds");
-        assertThat(verdict(results, "link-200ms-6 caught-up lag p99")).isEqualTo("aim reached");
+        results.add(new Measurement("stored-16k-readers", Systems.KAGAMI, 1, Map.of(ColdReadersRow.RATIO, 2.1)));
+        assertThat(verdict(results, "stored-16k-readers p99 against no readers"))
+                .isEqualTo("aim not reached");
     }
 
     @Test
@@ -254,8 +255,9 @@ class BenchTest {
     @Test
     void everyRowOfATargetExists() {
         List<String> rows = Catalogue.all().stream().map(Row::name).toList();
-        assertThat(Targets.rows()).isNotEmpty().allSatisfy(row -> assertThat(rows)
-                .contains(row));
+        assertThat(Targets.rows())
+                .isNotEmpty()
+                .allSatisfy(row -> assertThat(rows).contains(row));
     }
 
     @Test

@@ -8,6 +8,8 @@ final class Catalogue {
     /** Records a second of the load for which targets speak of a broker's latency. */
     static final int PACED_RATE = 2_000;
 
+    static final List<Integer> STORED_BATCH_BYTES = List.of(1_000, 16_000);
+
     private static final int FAST_RATE = 20_000;
     private static final List<String> CODECS = List.of("none", "lz4", "zstd");
 
@@ -80,7 +82,29 @@ final class Catalogue {
         rows.add(new StopRow(10_000, false));
         rows.add(new GroupsRow(10_000));
         rows.add(new ReloadRow(1_000_000));
+        STORED_BATCH_BYTES.forEach(batchBytes -> rows.addAll(stored(batchBytes)));
+        rows.addAll(compactions());
+        rows.add(new CommandsLagRow());
         return rows;
+    }
+
+    /** The failovers come first, because the other rows can fail their standby over and need not copy the logs again. */
+    private static List<Row> stored(int batchBytes) {
+        return List.of(
+                new FailoverRow(batchBytes, 1, false),
+                new FailoverRow(batchBytes, 10, false),
+                new FailoverRow(batchBytes, 1, true),
+                new FailoverRow(batchBytes, 10, true),
+                new CrashRow(batchBytes, 1),
+                new CrashRow(batchBytes, 10),
+                new ColdReadersRow(batchBytes));
+    }
+
+    static List<Row> compactions() {
+        return List.of(
+                new CompactionRow(GeneratedLogs.Keys.DISTINCT, 1),
+                new CompactionRow(GeneratedLogs.Keys.DISTINCT, 10),
+                new CompactionRow(GeneratedLogs.Keys.UPDATED, 10));
     }
 
     /** @throws IllegalArgumentException when a name of {@code --rows} is the beginning of no row's name */
@@ -103,11 +127,12 @@ final class Catalogue {
     /** The exact name of a row selects only that row, even if it is the beginning of another row's name. */
     private static List<Row> matching(String wanted) {
         List<Row> all = all();
+        List<String> ofTargets = Targets.rows();
         boolean exact = all.stream().anyMatch(row -> row.name().equals(wanted));
         return all.stream()
                 .filter(row -> switch (wanted) {
                     case "all" -> true;
-                    case "targets" -> row.ofTargets();
+                    case "targets" -> ofTargets.contains(row.name());
                     default -> exact ? row.name().equals(wanted) : row.name().startsWith(wanted);
                 })
                 .toList();

@@ -82,6 +82,11 @@ final class Child implements AutoCloseable {
         return peakMiB.getMax();
     }
 
+    int exitCode(Duration most) {
+        Wait.until(name + " has ended", most, Duration.ofMillis(10), () -> !process.isAlive());
+        return process.exitValue();
+    }
+
     private IllegalStateException failure() {
         return new IllegalStateException(name + " ended with " + process.exitValue() + "; its log:\n" + tail());
     }

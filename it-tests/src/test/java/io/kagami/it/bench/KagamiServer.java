@@ -22,6 +22,8 @@ import java.util.stream.Stream;
 
 /** Kagami as a user runs it: its distribution's launcher, in a process of its own, with the launcher's heap. */
 final class KagamiServer implements AutoCloseable {
+    static final String MIRROR = "bench";
+
     private static final Duration START = Duration.ofMinutes(1);
     private static final Duration LOOK = Duration.ofMillis(2);
     private static final int FRAME_MAX = 100 << 20;
@@ -66,10 +68,19 @@ final class KagamiServer implements AutoCloseable {
     /** @param system {@link Systems#KAGAMI}, or {@link Systems#BASELINE}, whose flight recording has that prefix */
     static KagamiServer start(String system, Path dir, Options options, String label, Map<String, String> extra)
             throws IOException {
-        return system.equals(Systems.BASELINE)
-                ? spawned(options.baseline(), dir, options, system + "-" + label, options.heap(), extra)
-                        .awaitServing()
-                : start(dir, options, label, options.heap(), extra);
+        KagamiServer server = stopped(system, Directories.fresh(dir), options, label, extra);
+        server.spawn();
+        return server.awaitServing();
+    }
+
+    /** Keeps the data that the directory has. */
+    static KagamiServer stopped(String system, Path dir, Options options, String label, Map<String, String> extra)
+            throws IOException {
+        KagamiServer server = system.equals(Systems.BASELINE)
+                ? new KagamiServer(options.baseline(), dir, options, system + "-" + label, options.heap())
+                : new KagamiServer(Checkout.distribution(), dir, options, label, options.heap());
+        server.writeConfig(extra);
+        return server;
     }
 
     /** Does not wait, because a node of a new cluster needs the others. */
@@ -100,21 +111,27 @@ final class KagamiServer implements AutoCloseable {
     }
 
     void spawn() throws IOException {
-        child = launch(label, "server");
+        spawn(List.of());
+    }
+
+    /** @param wrapper precedes the launcher's command */
+    Child spawn(List<String> wrapper) throws IOException {
+        child = launch(wrapper, label, "server");
+        return child;
     }
 
     /** Fills the empty directory of the stopped node from its bucket. Returns the command's peak RSS in MiB. */
     double recover(String... flags) throws IOException {
         String[] arguments =
                 Stream.concat(Stream.of("bucket", "recover"), Stream.of(flags)).toArray(String[]::new);
-        try (Child command = launch(label + "-recover", arguments)) {
+        try (Child command = launch(List.of(), label + "-recover", arguments)) {
             return command.awaitSuccess(Duration.ofMinutes(10));
         }
     }
 
-    private Child launch(String recording, String... arguments) throws IOException {
-        List<String> command =
-                new ArrayList<>(List.of(distribution.resolve("bin/kagami").toString()));
+    private Child launch(List<String> wrapper, String recording, String... arguments) throws IOException {
+        List<String> command = new ArrayList<>(wrapper);
+        command.add(distribution.resolve("bin/kagami").toString());
         command.addAll(List.of(arguments));
         command.addAll(List.of("--config", dir.resolve("kagami.properties").toString()));
         Map<String, String> environment = new LinkedHashMap<>(profiling(options, recording));
@@ -194,7 +211,7 @@ final class KagamiServer implements AutoCloseable {
         try (Wire wire = wire(destination)) {
             MirrorResponse response = wire.mirrors(
                     PrivateApi.CREATE_CLUSTER_MIRROR,
-                    new CreateClusterMirrorRequest("bench", config),
+                    new CreateClusterMirrorRequest(MIRROR, config),
                     MirrorResponse.class);
             if (response.errorCode() != 0) {
                 throw new IllegalStateException("Kagami refused the mirror: " + response.errorMessage());
@@ -202,12 +219,25 @@ final class KagamiServer implements AutoCloseable {
         }
     }
 
+    /**
+     * Starts a subcommand of {@code kagami mirrors} for the mirror.
+     *
+     * @param wrapper precedes the CLI's command
+     */
+    static Child mirrors(List<String> wrapper, String bootstrap, Path log, String... arguments) throws IOException {
+        List<String> command = new ArrayList<>(wrapper);
+        command.addAll(List.of(Checkout.distribution().resolve("bin/kagami").toString(), "mirrors"));
+        command.addAll(List.of(arguments));
+        command.addAll(List.of(MIRROR, "--bootstrap-server", bootstrap));
+        return Child.start("kagami mirrors " + arguments[0], command, Map.of(), log);
+    }
+
     /** Adds a topic to the mirror. */
     void startTopic(String topic) {
         try (Wire wire = wire()) {
             MirrorResponse response = wire.mirrors(
                     PrivateApi.START_MIRROR_TOPICS,
-                    new MirrorTopicsRequest("bench", List.of(topic), List.of(), List.of()),
+                    new MirrorTopicsRequest(MIRROR, List.of(topic), List.of(), List.of()),
                     MirrorResponse.class);
             wire.check(response.errorCode(), response.errorMessage(), "Cannot start " + topic);
             response.topics()

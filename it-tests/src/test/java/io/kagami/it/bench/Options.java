@@ -18,14 +18,17 @@ import java.util.stream.Stream;
  * @param codecs only rows of these; empty = any
  * @param partitions only rows with these; empty = any
  * @param systems only these are measured; empty = all
- * @param runs of the rows that targets are about; all others run once
+ * @param runs of the rows that are repeated; all others run once
  * @param warmUpSeconds each system that stays up first works for at least this long without being measured
- * @param turnSeconds of each load on a warm cluster
+ * @param turnSeconds of each load on a warm cluster or beside generated logs
  * @param boxSeconds a copy by MirrorMaker 2 is measured for at most this long after its first byte
  * @param linkSeconds the backlog of a link row takes this long at the full rate
  * @param pacedSeconds a paced load is measured for this long
  * @param readSeconds a consumer reads for at least this long
  * @param connections clients that log in at once, or idle connections beside a quarter as many active ones
+ * @param storedMiB of the generated logs; some rows take ten times as much
+ * @param segmentMiB of those logs
+ * @param topics of the mirror that is checked, verified and scraped
  * @param dir for data, logs and results; what lies there is gone on with
  * @param sourceDir for the logs of the source; null = below {@code dir}
  * @param baseline another distribution of Kagami to compare with; null = none
@@ -50,6 +53,9 @@ record Options(
         int pacedSeconds,
         int readSeconds,
         int connections,
+        int storedMiB,
+        int segmentMiB,
+        int topics,
         Path dir,
         Path sourceDir,
         Path baseline,
@@ -57,8 +63,7 @@ record Options(
         boolean profile,
         boolean reportOnly,
         boolean listOnly) {
-    static final String HELP =
-            """
+    static final String HELP = """
             bench [FLAG VALUE]...   measures Kagami beside MirrorMaker 2 and Apache Kafka on this machine
               --rows LIST         names or beginnings of names, or: targets, all        [targets]
               --size MIB          record bytes of each mirrored topic                   [4096]
@@ -67,14 +72,17 @@ record Options(
               --codec LIST        only rows of these codecs (none, lz4, zstd)           [any]
               --partitions LIST   only rows with so many partitions (1, 6, 200)         [any]
               --systems LIST      only these systems, such as kagami,follower,write     [all]
-              --runs N            runs of each row that a target is about               [5]
+              --runs N            runs of each row that is repeated                     [5]
               --warm-up SECONDS   minimum warm-up of each system that stays up, or 0    [60]
-              --turn SECONDS      length of each turn on a warm cluster                 [10]
+              --turn SECONDS      length of each turn of a load                         [10]
               --box SECONDS       MirrorMaker 2 is measured for at most this long       [60]
               --link SECONDS      backlog of a link row, as time at the full rate       [12]
               --paced SECONDS     a paced load is measured so long                      [6]
               --read SECONDS      a consumer reads at least so long                     [10]
               --connections N     clients that log in, or are idle beside N/4 busy ones [2000]
+              --stored MIB        generated logs; the rows with 10x take ten times that [2048]
+              --segment-size MIB  segments of the generated logs, up to the default     [1024]
+              --topics N          topics beside which commands-lag measures             [5000]
               --dir DIR           data, logs, results.jsonl, results.json               [it-tests/target/bench]
               --source-dir DIR    logs of the source, such as a tmpfs                   [below --dir]
               --baseline DIR      another distribution, such as the last release        [none]
@@ -102,6 +110,9 @@ record Options(
             "--paced",
             "--read",
             "--connections",
+            "--stored",
+            "--segment-size",
+            "--topics",
             "--dir",
             "--source-dir",
             "--baseline",
@@ -139,6 +150,9 @@ record Options(
                 number(given, "--paced", 6),
                 number(given, "--read", 10),
                 number(given, "--connections", 2000),
+                number(given, "--stored", 2048),
+                segmentMiB(given),
+                number(given, "--topics", 5000),
                 dir == null ? defaultDir : Path.of(dir).toAbsolutePath(),
                 given.containsKey("--source-dir")
                         ? Path.of(given.get("--source-dir")).toAbsolutePath()
@@ -174,6 +188,15 @@ record Options(
             throw new IllegalArgumentException("--systems takes any of " + Systems.ALL + ", not " + systems);
         }
         return Set.copyOf(systems);
+    }
+
+    private static int segmentMiB(Map<String, String> given) {
+        int most = SegmentWriter.SEGMENT_BYTES >> 20;
+        int mebibytes = number(given, "--segment-size", most);
+        if (mebibytes > most) {
+            throw new IllegalArgumentException("--segment-size is at most " + most + ", not " + mebibytes);
+        }
+        return mebibytes;
     }
 
     private static Path baseline(String dir) {

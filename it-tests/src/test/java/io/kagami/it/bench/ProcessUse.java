@@ -60,6 +60,16 @@ public final class ProcessUse {
         return cpuSeconds(read(ProcessHandle.current().pid(), "stat"), CHILDREN_USER);
     }
 
+    /** The bytes that its read calls have returned, whether from the disk or from the page cache. */
+    static long readBytes(long pid) {
+        return read(pid, "io")
+                .lines()
+                .filter(line -> line.startsWith("rchar:"))
+                .mapToLong(line -> Long.parseLong(line.replaceAll("[^0-9]", "")))
+                .findFirst()
+                .orElseThrow();
+    }
+
     /** Most memory that was ever resident, MiB. */
     static double peakMiB(long pid) {
         return statusMiB(read(pid, "status"), "VmHWM:");

@@ -181,14 +181,20 @@ final class RawClient implements AutoCloseable {
 
     /** One Fetch of all partitions of a topic; moves {@code offsets} behind what came. */
     Fetched fetch(String topic, long[] offsets, FetchLimits limits, BatchSink sink) throws IOException {
+        return fetch(topic, 0, offsets.length, offsets, limits, sink);
+    }
+
+    /** The same for the partitions in [from, to). */
+    Fetched fetch(String topic, int from, int to, long[] offsets, FetchLimits limits, BatchSink sink)
+            throws IOException {
         begin(FETCH, (short) 4);
         request.putInt(-1).putInt(limits.maxWaitMs()).putInt(1).putInt(limits.answerBytes());
         request.put((byte) 0).putInt(1);
         string(topic);
-        request.putInt(offsets.length);
+        request.putInt(to - from);
         // whoever comes first in a request is served first: take turns
-        for (int i = 0; i < offsets.length; i++) {
-            int p = (first + i) % offsets.length;
+        for (int i = 0; i < to - from; i++) {
+            int p = from + (first + i) % (to - from);
             request.putInt(p).putLong(offsets[p]).putInt(limits.partitionBytes());
         }
         first++;

@@ -82,7 +82,8 @@ final class Report {
     }
 
     private static String sizes(Options options) {
-        return options.sizeMiB() + " MiB mirrored, " + options.brokerMiB() + " MiB per broker run, records of "
+        return options.sizeMiB() + " MiB mirrored, " + options.brokerMiB() + " MiB per broker run, "
+                + options.storedMiB() + " MiB stored in segments of " + options.segmentMiB() + " MiB, records of "
                 + options.recordBytes() + " bytes, warm-up of " + options.warmUpSeconds() + " s, turns of "
                 + options.turnSeconds() + " s, MirrorMaker 2 measured for at most " + options.boxSeconds() + " s";
     }

@@ -34,7 +34,7 @@ interface Row {
         return measure(system, run, lab);
     }
 
-    /** True when a target is about this row: then it is measured several times, else once. */
+    /** True when its figures are compared with others: then it is measured several times, else once. */
     boolean ofTargets();
 
     /** Its codec and number of partitions, where it has them, for the flags that choose. */
@@ -42,7 +42,7 @@ interface Row {
         return List.of();
     }
 
-    /** How often a system is measured, when targets' rows are measured {@code wanted} times. */
+    /** How often a system is measured, when such rows are measured {@code wanted} times. */
     default int runs(String system, int wanted) {
         return ofTargets() ? wanted : 1;
     }

@@ -121,7 +121,7 @@ record ScrubRow() implements Row {
 
         private double beside(boolean scrubbing, String topic, Callable<Double> load) throws Exception {
             scrubUnthrottled(); // also ends the pass of the previous turn
-            evict();
+            PageCache.evict(server.data());
             if (scrubbing) {
                 send(PrivateApi.START_SCRUB, 0);
             }
@@ -188,7 +188,7 @@ record ScrubRow() implements Row {
 
         private double read(boolean scrubbing) throws Exception {
             scrubUnthrottled();
-            evict();
+            PageCache.evict(server.data());
             ByteBuffer buffer = ByteBuffer.allocateDirect(1 << 20);
             List<Path> segments = segments();
             long began = System.nanoTime();
@@ -226,24 +226,13 @@ record ScrubRow() implements Row {
             return segments;
         }
 
-        /** GNU dd drops one file from the page cache without privileges. */
-        private void evict() throws Exception {
-            Machine.settle();
-            for (Path segment : segments()) {
-                if (new ProcessBuilder("dd", "if=" + segment, "iflag=nocache", "count=0", "status=none")
-                                .inheritIO()
-                                .start()
-                                .waitFor()
-                        != 0) {
-                    throw new IOException("dd cannot drop " + segment + " from the page cache");
-                }
-            }
-        }
-
         private void scrubUnthrottled() {
             send(PrivateApi.START_SCRUB, Long.MAX_VALUE);
-            Wait.until("the pass has ended", PATIENCE, POLL, () -> !send(PrivateApi.DESCRIBE_SCRUB, 0)
-                    .running());
+            Wait.until(
+                    "the pass has ended",
+                    PATIENCE,
+                    POLL,
+                    () -> !send(PrivateApi.DESCRIBE_SCRUB, 0).running());
         }
 
         private NodeScrub send(PrivateApi api, long bytesPerSecond) {

@@ -1,6 +1,5 @@
 package io.kagami.it.bench;
 
-import io.kagami.it.support.Checkout;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -8,7 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** How fast {@code kagami mirrors --verify} compares a topic, against the catch-up that has just copied it. The time includes the start of the CLI. */
+/** How fast {@code kagami mirrors verify} compares a topic, against the catch-up that has just copied it. The time includes the start of the CLI. */
 record VerifyRow() implements Row {
     static final String NAME = "verify";
     static final String SPEED = "verify / catch-up";
@@ -66,10 +65,7 @@ record VerifyRow() implements Row {
 
     /** Returns the peak memory of the CLI. */
     private static double verify(KagamiServer server, Path log) throws IOException {
-        String program = Checkout.distribution().resolve("bin/kagami").toString();
-        List<String> command =
-                List.of(program, "mirrors", "--verify", "--mirror", "bench", "--bootstrap-server", server.bootstrap());
-        try (Child cli = Child.start("the verification", command, Map.of(), log)) {
+        try (Child cli = KagamiServer.mirrors(List.of(), server.bootstrap(), log, "verify")) {
             return cli.awaitSuccess(PATIENCE);
         }
     }
