@@ -4,7 +4,6 @@ import io.kagami.cli.demo.ForkedKafka;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -71,11 +70,7 @@ record Shelves(Lab lab, GeneratedLogs logs, Map<String, String> config, String r
                         Map.of("bootstrap.servers", source.bootstrap()),
                         GeneratedLogs.TOPIC + "," + GeneratedLogs.OTHER_TOPIC);
                 long[] ends = source.ends();
-                Wait.until(
-                        "the logs are mirrored",
-                        standby.patience(),
-                        Duration.ofMillis(250),
-                        () -> Arrays.equals(standby.ends(), ends));
+                standby.await("the logs are mirrored", () -> Arrays.equals(standby.ends(), ends));
             }
             returnStandby(system);
         }
