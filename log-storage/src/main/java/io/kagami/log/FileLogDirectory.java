@@ -68,6 +68,7 @@ public final class FileLogDirectory implements LogDirectory {
     private final DetachedLogs detached;
     private final WriteProbe probe;
     private final Retries retries = new Retries();
+    private final ResumeSchedule resumeSchedule = new ResumeSchedule();
     private final RemovedSegments removed;
     private final FlushLoop flusher;
     private final AtomicInteger reserved = new AtomicInteger();
@@ -513,6 +514,7 @@ public final class FileLogDirectory implements LogDirectory {
                         segmented.removals().scrub(check);
                         segmented.digests().scrub(check);
                         segmented.eviction().scrub(check);
+                        segmented.resume().scrub(check);
                     }
                 }
             }
@@ -545,6 +547,11 @@ public final class FileLogDirectory implements LogDirectory {
         } catch (IOException e) {
             LOG.warn("The log start offsets of {} cannot be stored now: {}", root, FileReason.of(e));
         }
+    }
+
+    @Override
+    public List<LogName> resumePointsDue(long nowMs) {
+        return resumeSchedule.due(logs.values(), nowMs);
     }
 
     @Override

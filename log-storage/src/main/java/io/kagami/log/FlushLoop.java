@@ -17,10 +17,15 @@ final class FlushLoop implements AutoCloseable {
     /** Forces of different files that are under way together share the commits of the file system's journal. */
     private static final int THREADS = RecoveryLoop.DISK_THREADS;
 
+    /** Resume checkpoints have their own threads, because clients wait for the others. */
+    private static final int CHECKPOINT_THREADS = 2;
+
     private static final int CLOSE_S = 5;
 
     private final Map<PartitionLog, Turn> turns = new HashMap<>();
     private final ExecutorService threads;
+    private final ExecutorService checkpoints;
+    private volatile boolean closing;
     private final AtomicLong flushes = new AtomicLong();
 
     /** One log: the force that is asked for and not begun, or null. */
@@ -30,6 +35,7 @@ final class FlushLoop implements AutoCloseable {
 
     FlushLoop(DiskThreads diskThreads) {
         this.threads = diskThreads.pools().apply("flush", THREADS);
+        this.checkpoints = diskThreads.pools().apply("checkpoint", CHECKPOINT_THREADS);
     }
 
     /** Completes on a flush thread when all that the view of the log shows by now is on disk, or with a {@link StorageFault}. */
@@ -51,8 +57,23 @@ final class FlushLoop implements AutoCloseable {
 
     /** Skips the task if the directory is being closed. */
     CompletableFuture<Void> run(Runnable task) {
+        return run(task, threads);
+    }
+
+    /** For a task that no client waits for. It is skipped unless it has begun when the directory is closed. */
+    CompletableFuture<Void> runInBackground(Runnable task) {
+        return run(
+                () -> {
+                    if (!closing) {
+                        task.run();
+                    }
+                },
+                checkpoints);
+    }
+
+    private static CompletableFuture<Void> run(Runnable task, ExecutorService pool) {
         try {
-            return CompletableFuture.runAsync(task, threads);
+            return CompletableFuture.runAsync(task, pool);
         } catch (RejectedExecutionException closed) {
             return CompletableFuture.completedFuture(null);
         }
@@ -104,12 +125,19 @@ final class FlushLoop implements AutoCloseable {
     /** Forces what was asked for; gives up only when no flush completes for some time. */
     @Override
     public void close() {
+        closing = true;
+        checkpoints.shutdown();
         threads.shutdown();
+        await(threads);
+        await(checkpoints);
+    }
+
+    private void await(ExecutorService pool) {
         try {
             long completed = flushes.get();
-            while (!threads.awaitTermination(CLOSE_S, TimeUnit.SECONDS)) {
+            while (!pool.awaitTermination(CLOSE_S, TimeUnit.SECONDS)) {
                 if (completed == flushes.get()) {
-                    threads.shutdownNow();
+                    pool.shutdownNow();
                     return;
                 }
                 completed = flushes.get();

@@ -474,6 +474,13 @@ public final class LogDirectories implements LogDirectory {
     }
 
     @Override
+    public List<LogName> resumePointsDue(long nowMs) {
+        return open().stream()
+                .flatMap(directory -> directory.resumePointsDue(nowMs).stream())
+                .toList();
+    }
+
+    @Override
     public void flushDue(long nowMs) {
         open().forEach(directory -> directory.flushDue(nowMs));
     }

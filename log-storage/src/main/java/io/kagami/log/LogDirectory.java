@@ -115,6 +115,9 @@ public interface LogDirectory extends AutoCloseable {
     /** Removes files of deleted logs, and of segments that were deleted long enough ago. Called now and then by housekeeping; what fails is tried again. */
     void removeDeleted();
 
+    /** The logs whose writers should call {@link PartitionLog#storeResumePoint} now. Called every second, from one thread. Does not access the disk. */
+    List<LogName> resumePointsDue(long nowMs);
+
     /** Asks for a force of every log whose {@code flush.ms} is over, and does not wait for it. Any thread. */
     void flushDue(long nowMs);
 

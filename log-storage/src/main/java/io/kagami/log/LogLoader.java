@@ -10,6 +10,7 @@ import io.kagami.log.disk.Disk;
 import io.kagami.log.segment.BatchScan;
 import io.kagami.log.segment.Damage;
 import io.kagami.log.segment.FileNames;
+import io.kagami.log.segment.FlushedSegments;
 import io.kagami.log.segment.Segment;
 import io.kagami.log.segment.SegmentList;
 import io.kagami.log.segment.SegmentLoad;
@@ -32,12 +33,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens the segments of one directory. After a clean stop little is read: the ends of the segments, the epoch checkpoint, the newest
- * producer snapshot and the batches behind it. When anything of that is missing or does not fit, the headers of the whole log are read
- * and give epochs and indexes. After an unclean stop that is always so, and the segments that reach above the recovery point, and
- * always the last one, are checked byte by byte and cut behind the last good batch, as Apache Kafka does. Producers come from the newest
- * snapshot below what is doubtful and the batches behind it, or from all batches when there is none. What is
- * damaged below the recovery point, or is {@link UnflushedDamage no torn write}, is {@link Damage}:
+ * Opens the segments of one directory, in the first of three ways that fits its files:
+ *
+ * <ol>
+ *   <li>From its {@link ResumePoint}, it reads only the later batches.
+ *   <li>After a clean stop, it reads the ends of the segments, the epoch checkpoint, the newest producer snapshot and the batches behind it.
+ *   <li>It reads the headers of the whole log, which give epochs and indexes.
+ * </ol>
+ *
+ * After an unclean stop, what it reads of the last segment, and of those that reach above the recovery point, is checked byte by byte and cut
+ * behind the last good batch, as Apache Kafka does. Producers come from the newest snapshot below what is doubtful and the batches behind it, or
+ * from all batches when there is none. What is damaged below the recovery point, or is {@link UnflushedDamage no torn write}, is {@link Damage}:
  * nothing is cut then, and the log opens only after a {@link LogRescue}.
  */
 final class LogLoader implements SegmentLoad.Sink {
@@ -67,6 +73,7 @@ final class LogLoader implements SegmentLoad.Sink {
     private Optional<StartDigest> digest;
     private EvictedRange evicted = EvictedRange.NONE;
     private List<DamagedRange> damage;
+    private Optional<ResumeCheckpoint.Stored> resumed = Optional.empty();
 
     /**
      * What is known before.
@@ -78,6 +85,10 @@ final class LogLoader implements SegmentLoad.Sink {
      * @param aborted transactions in all transaction indexes; 0 when not known
      */
     record Before(boolean clean, long recoveryPoint, long startOffset, long unbrokenFrom, long aborted) {
+        Before flushedTo(long offset) {
+            return clean ? this : new Before(false, Math.max(recoveryPoint, offset), startOffset, unbrokenFrom, aborted);
+        }
+
         /** Whether a gap between two segments is damage. Without the checkpoint, a checksum that has lost its segment still tells. */
         boolean forbidsGap(Disk disk, Path directory, long endOffset, long nextBase) {
             return (unbrokenFrom >= 0 && nextBase > unbrokenFrom)
@@ -91,6 +102,7 @@ final class LogLoader implements SegmentLoad.Sink {
      *
      * @param unbrokenFrom base offset of the last segment with a gap before it, or of the first one
      * @param removedEnd see {@link RemovalCheckpoint#read}
+     * @param resumed what the {@link ResumeCheckpoint} has
      */
     record State(
             SegmentList segments,
@@ -103,7 +115,8 @@ final class LogLoader implements SegmentLoad.Sink {
             long removedEnd,
             Optional<StartDigest> digest,
             EvictedRange evicted,
-            List<DamagedRange> damage) {}
+            List<DamagedRange> damage,
+            Optional<ResumeCheckpoint.Position> resumed) {}
 
     /** @param producerExpiryMs see {@link LogOptions} */
     LogLoader(Disk disk, Path directory, SegmentSettings settings, long producerExpiryMs, long nowMs) {
@@ -128,7 +141,8 @@ final class LogLoader implements SegmentLoad.Sink {
                 RemovalCheckpoint.ABSENT,
                 Optional.empty(),
                 evicted,
-                List.of());
+                List.of(),
+                Optional.empty());
     }
 
     State load(Before before, RecoverySalvage salvage) throws IOException {
@@ -158,8 +172,13 @@ final class LogLoader implements SegmentLoad.Sink {
         ProducerSnapshots snapshots = ProducerSnapshots.of(disk, directory, listing);
 
         unbrokenFrom = bases.isEmpty() ? 0 : bases.get(0);
-        State trusted = before.clean() ? trust(bases, before, snapshots) : null;
-        State state = trusted == null ? walk(bases, before, snapshots) : trusted;
+        recent = snapshots.recent();
+        State state = resume(bases, before, snapshots);
+        if (state == null) {
+            ResumeCheckpoint.delete(disk, directory);
+            State trusted = before.clean() ? trust(bases, before, snapshots) : null;
+            state = trusted == null ? walk(bases, before, snapshots) : trusted;
+        }
         state.producers().expire(nowMs, producerExpiryMs);
         try {
             // Only now, because these files tell a rescue how the transactions of a missing segment ended.
@@ -171,9 +190,7 @@ final class LogLoader implements SegmentLoad.Sink {
                 new FirstSegmentMark(disk, directory).move(marked.getAsLong(), first);
             }
         } catch (IOException e) {
-            for (Segment segment : state.segments().all()) {
-                segment.close();
-            }
+            closeAll(state.segments().all());
             throw e;
         }
         return state;
@@ -184,12 +201,78 @@ final class LogLoader implements SegmentLoad.Sink {
         return createdSegment;
     }
 
+    /** Reads only the batches after the resume point; null if there is none, or the files do not fit it. */
+    private State resume(List<Long> bases, Before before, ProducerSnapshots snapshots) throws IOException {
+        ResumeCheckpoint.Stored stored = ResumeCheckpoint.read(disk, directory).orElse(null);
+        int index = stored == null ? -1 : bases.indexOf(stored.position().baseOffset());
+        if (index < 0) {
+            return null;
+        }
+        ResumePoint point = stored.point();
+        FlushedSegments flushed = new FlushedSegments(disk, directory, settings, nowMs);
+        List<Segment> segments = new ArrayList<>();
+        try {
+            if (flushed.beginsWith(point.segment(), point.epochs().lastEpoch())
+                    && loadSealed(bases.subList(0, index + 1), before, flushed, segments)) {
+                continueFrom(point, firstDoubtful(bases, before), snapshots);
+                resumed = Optional.of(stored);
+            }
+        } finally {
+            if (resumed.isEmpty()) {
+                unbrokenFrom = bases.get(0);
+                closeAll(segments);
+            }
+        }
+        return resumed.isEmpty() ? null : scan(bases, before.flushedTo(point.offset()), segments, snapshots);
+    }
+
+    /** Loads the segments before the last of these base offsets; false if one of them needs the batches before it, or may be missing. */
+    private boolean loadSealed(List<Long> bases, Before before, FlushedSegments flushed, List<Segment> segments)
+            throws IOException {
+        for (int i = 0; i < bases.size() - 1; i++) {
+            Segment segment = flushed.loadSealed(bases.get(i)).orElse(null);
+            if (segment == null) {
+                return false;
+            }
+            segments.add(segment);
+            long next = bases.get(i + 1);
+            if (!continues(segment, segment.endOffset(), next)) {
+                if (before.unbrokenFrom() < 0
+                        || segment.endOffset() > next
+                        || before.forbidsGap(disk, directory, segment.endOffset(), next)) {
+                    return false;
+                }
+                unbrokenFrom = next;
+            }
+        }
+        return true;
+    }
+
+    /** A later snapshot is better than a replay, because linked segments and placeholders do not tell all about their producers. */
+    private void continueFrom(ResumePoint point, long firstDoubtful, ProducerSnapshots snapshots) throws IOException {
+        ProducerTable producers = ProducerSnapshots.read(point.snapshots().getLast()).table();
+        seen.discard();
+        seen = producers;
+        epochs = point.epochs();
+        recent.restore(point.snapshots());
+        snapshot = firstDoubtful > point.offset() ? snapshots.load(firstDoubtful) : null;
+        if (snapshot != null && snapshot.offset() <= point.offset()) {
+            snapshot.table().discard();
+            snapshot = null;
+        }
+    }
+
+    private static void closeAll(List<Segment> segments) throws IOException {
+        for (Segment segment : segments) {
+            segment.close();
+        }
+    }
+
     /** Reads the headers of the whole log, and the bytes of what is doubtful. */
     private State walk(List<Long> bases, Before before, ProducerSnapshots snapshots) throws IOException {
         if (!evicted.isEmpty()) {
             resumeAfterEvicted(snapshots);
         }
-        recent = snapshots.recent();
         snapshot = snapshots.load(firstDoubtful(bases, before));
         if (snapshot != null && !bases.isEmpty() && snapshot.offset() < bases.get(0)) {
             // it is of a log that was longer: what came between is unknown, and nobody may be refused for it
@@ -197,16 +280,27 @@ final class LogLoader implements SegmentLoad.Sink {
             snapshot.table().discard();
             snapshot = null;
         }
-        List<Segment> segments = new ArrayList<>();
+        return scan(bases, before, new ArrayList<>(), snapshots);
+    }
+
+    /** @param segments those that are loaded already */
+    private State scan(List<Long> bases, Before before, List<Segment> segments, ProducerSnapshots snapshots)
+            throws IOException {
         try {
             long end = loadAll(bases, before, segments, snapshots);
-            long start = startOffset(bases, before);
+            // The point has no leader epochs for the offsets below its log start.
+            long start = Math.max(
+                    startOffset(bases, before),
+                    resumed.map(stored -> stored.point().startOffset()).orElse(0L));
             ProducerTable producers = snapshot == null || snapshot.offset() > end ? seen : snapshot.table();
             producers.atLeast(seen.maxProducerId());
             if (snapshot != null) {
                 (snapshot.offset() > end ? snapshot.table() : seen).discard();
             }
             if (segments.isEmpty() || end < start) {
+                ResumeCheckpoint.delete(disk, directory);
+                resumed = Optional.empty();
+                recent.clear();
                 restart(segments, start, end);
                 end = start;
                 producers.reset();
@@ -226,12 +320,11 @@ final class LogLoader implements SegmentLoad.Sink {
                     removedEnd,
                     digest,
                     evicted,
-                    damage);
+                    damage,
+                    resumed.map(ResumeCheckpoint.Stored::position));
         } catch (IOException | RuntimeException e) {
             snapshots.discard();
-            for (Segment segment : segments) {
-                segment.close();
-            }
+            closeAll(segments);
             throw e;
         }
     }
@@ -299,7 +392,7 @@ final class LogLoader implements SegmentLoad.Sink {
                     || end < start
                     || (before.recoveryPoint() > 0 && end != before.recoveryPoint())
                     || (before.aborted() > 0 && before.aborted() != aborted);
-            ProducerTable producers = doubtful ? null : resume(segments, end, snapshots);
+            ProducerTable producers = doubtful ? null : replay(segments, end, snapshots);
             if (producers != null) {
                 SegmentList list = SegmentList.of(segments);
                 EpochHistory known = readEpochs(start, end).orElse(EpochHistory.EMPTY);
@@ -316,7 +409,8 @@ final class LogLoader implements SegmentLoad.Sink {
                                 removedEnd,
                                 digest,
                                 evicted,
-                                damage)
+                                damage,
+                                Optional.empty())
                         : null;
                 if (!right) {
                     producers.discard();
@@ -327,9 +421,7 @@ final class LogLoader implements SegmentLoad.Sink {
             if (state == null) {
                 epochs = evicted.epochs();
                 unbrokenFrom = bases.isEmpty() ? 0 : bases.get(0);
-                for (Segment segment : segments) {
-                    segment.close();
-                }
+                closeAll(segments);
             }
         }
     }
@@ -356,7 +448,7 @@ final class LogLoader implements SegmentLoad.Sink {
     }
 
     /** The newest snapshot and the batches behind it; null when there is none of ours, or the batches cannot be read. */
-    private ProducerTable resume(List<Segment> segments, long end, ProducerSnapshots snapshots) throws IOException {
+    private ProducerTable replay(List<Segment> segments, long end, ProducerSnapshots snapshots) throws IOException {
         snapshots.removeAbove(end);
         ProducerSnapshots.Loaded newest = snapshots.load(end);
         if (newest == null || !newest.complete() || newest.offset() < evicted.endOffset()) {
@@ -467,13 +559,17 @@ final class LogLoader implements SegmentLoad.Sink {
         SegmentLoad load = new SegmentLoad(disk, directory, settings, this, nowMs);
         long end = bases.isEmpty() ? 0 : bases.get(0);
         long forcedTo = before.clean() && before.recoveryPoint() == 0 ? Long.MAX_VALUE : before.recoveryPoint();
-        for (int i = 0; i < bases.size(); i++) {
-            if (i > 0) {
+        int first = segments.size();
+        for (int i = first; i < bases.size(); i++) {
+            if (i > first) {
                 noteProducers(bases.get(i), snapshots);
             }
             boolean last = i == bases.size() - 1;
             boolean suspect = !before.clean() && (last || bases.get(i + 1) > before.recoveryPoint());
-            Loaded loaded = load.load(bases.get(i), end, new Mode(suspect, suspect || last, suspect || last, forcedTo));
+            boolean resumes = i == first && resumed.isPresent();
+            Mode mode = new Mode(suspect, suspect || last, suspect || last || resumes, forcedTo);
+            Loaded loaded =
+                    resumes ? load.resume(resumed.get().point().segment(), mode) : load.load(bases.get(i), end, mode);
             segments.add(loaded.segment());
             end = loaded.endOffset();
             if (!last && end > bases.get(i + 1)) {
@@ -500,7 +596,7 @@ final class LogLoader implements SegmentLoad.Sink {
                 }
                 unbrokenFrom = bases.get(i + 1);
             }
-            if (suspect && !last) {
+            if (mode.growing() && !last) {
                 loaded.segment().seal();
             }
         }

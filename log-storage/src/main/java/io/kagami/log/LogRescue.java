@@ -58,6 +58,7 @@ final class LogRescue {
 
     void run() throws IOException {
         try {
+            ResumeCheckpoint.delete(disk, directory);
             rescueAll(new SwapRecovery(disk, directory).run());
         } catch (Pace.Stopped e) {
             throw new InterruptedIOException("the rescue of " + directory + " was stopped");

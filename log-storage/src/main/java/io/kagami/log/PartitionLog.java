@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
@@ -279,6 +280,14 @@ public interface PartitionLog {
      */
     default Optional<CompletionStage<Void>> flushSnapshots() {
         return Optional.empty();
+    }
+
+    /**
+     * Flushes the log on another thread, and stores its state so that a start need not read the batches up to here. It does nothing if that would
+     * save little. The stage fails with a {@link StorageFault} if the flush takes the log offline.
+     */
+    default CompletionStage<Void> storeResumePoint() {
+        return CompletableFuture.completedFuture(null);
     }
 
     /** Whether all records below the offset are known to be on disk. Any thread. */

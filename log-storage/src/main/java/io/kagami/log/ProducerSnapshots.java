@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
@@ -88,17 +89,7 @@ final class ProducerSnapshots {
 
     /** Remembers what the log below the offset says, until it is written. Writer only. */
     void take(long offset, ProducerTable table) throws IOException {
-        take(offset, ProducerSnapshot.write(table));
-    }
-
-    /** Before a stop, takes some of the recent snapshots. */
-    void takeRecent(int activeSegmentBytes) throws IOException {
-        for (RecentSnapshots.Snapshot snapshot : recent.worthStoring(activeSegmentBytes)) {
-            take(snapshot.offset(), snapshot.bytes().duplicate());
-        }
-    }
-
-    private void take(long offset, ByteBuffer bytes) throws IOException {
+        ByteBuffer bytes = ProducerSnapshot.write(table);
         boolean full;
         synchronized (taken) {
             ByteBuffer earlier = taken.put(offset, bytes);
@@ -222,7 +213,7 @@ final class ProducerSnapshots {
     void removeStray(List<Long> bases) throws IOException {
         synchronized (filesLock) {
             List<Long> gone = new ArrayList<>(files);
-            gone.removeAll(bases);
+            gone.removeAll(Set.copyOf(bases));
             long lastBase = bases.isEmpty() ? 0 : bases.get(bases.size() - 1);
             gone.removeIf(offset -> offset > lastBase || offset.equals(files.last()));
             remove(gone);
@@ -246,10 +237,14 @@ final class ProducerSnapshots {
         if (nearest.isEmpty() || (stored != null && stored >= nearest.get().offset())) {
             return load(atMost);
         }
-        long offset = nearest.get().offset();
+        return read(nearest.get());
+    }
+
+    static Loaded read(RecentSnapshots.Snapshot snapshot) throws IOException {
+        long offset = snapshot.offset();
         ProducerTable table = ProducerMemory.PROCESS.newTable();
         try {
-            ProducerSnapshot.read(nearest.get().bytes().duplicate(), offset, table);
+            ProducerSnapshot.read(snapshot.bytes().duplicate(), offset, table);
         } catch (ProducerSnapshot.Unreadable e) {
             table.discard();
             throw new IOException("the producers at offset " + offset + " cannot be restored: " + e.getMessage(), e);

@@ -24,11 +24,6 @@ final class RecentSnapshots {
 
     private static final int COUNT_MAX = 16;
 
-    /** Each stored snapshot costs a stop two flushes, so fewer are stored, and none that saves less than this. */
-    private static final int STORED_SAVING_BYTES_MIN = 4 << 20;
-
-    private static final int STORED_GAP_FACTOR = 16;
-
     /** Of all logs, which share the heap of the process. */
     private static final AtomicLong PROCESS_BYTES = new AtomicLong();
 
@@ -84,18 +79,24 @@ final class RecentSnapshots {
         return snapshots.stream().filter(each -> each.offset() <= offset).reduce((older, newer) -> newer);
     }
 
-    /** Those that a stop stores, for a truncation after the next start. Writer only. */
-    synchronized List<Snapshot> worthStoring(int activeSegmentBytes) {
-        List<Snapshot> chosen = new ArrayList<>();
-        long distanceMin = INTERVAL_BYTES;
-        for (int i = snapshots.size() - 1; i >= 0; i--) {
-            long distance = appendedBytes - snapshots.get(i).position();
-            if (distance >= distanceMin && activeSegmentBytes - distance >= STORED_SAVING_BYTES_MIN) {
-                chosen.add(snapshots.get(i));
-                distanceMin = distance * STORED_GAP_FACTOR;
+    /**
+     * Those of the active segment, and one of the table at the log's end, with positions that count back from there. Compaction could outdate
+     * an earlier one. Writer only.
+     */
+    synchronized List<Snapshot> within(long baseOffset, long endOffset, ProducerTable table) {
+        List<Snapshot> all = new ArrayList<>();
+        for (Snapshot each : snapshots) {
+            if (baseOffset < each.offset() && each.offset() < endOffset) {
+                all.add(new Snapshot(each.offset(), each.position() - appendedBytes, each.bytes()));
             }
         }
-        return chosen;
+        all.add(new Snapshot(endOffset, 0, ProducerSnapshot.write(table)));
+        return all;
+    }
+
+    /** Takes over the result of {@link #within}, before the first batch. */
+    void restore(List<Snapshot> stored) {
+        stored.forEach(this::add);
     }
 
     /** Writer only. */

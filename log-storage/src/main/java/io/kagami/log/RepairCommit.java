@@ -46,7 +46,10 @@ final class RepairCommit {
             boolean present =
                     log.recovery().cuts() == truncations && chain.list().all().containsAll(segments);
             if (present) {
-                log.repair(action);
+                log.repair(() -> {
+                    log.resume().remove();
+                    action.run();
+                });
                 truncations = log.recovery().cuts();
             }
             return present;

@@ -64,6 +64,7 @@ final class SegmentedLog implements PartitionLog {
     private final DigestCheckpoint digests;
     private final EvictionCheckpoint eviction;
     private final DamageCheckpoint damage;
+    private final ResumeCheckpoint resume;
     private final LogIntegrity integrity;
     private final DiskSpace space;
     private volatile LogOptions options;
@@ -79,6 +80,7 @@ final class SegmentedLog implements PartitionLog {
     private volatile long forcedMs;
     private FlushLoop flusher;
     private CompletableFuture<Void> snapshotFlush = CompletableFuture.completedFuture(null);
+    private volatile CompletableFuture<Void> resumeFlush = CompletableFuture.completedFuture(null);
     private Consumer<PartitionLog> onChanged;
     private boolean released;
 
@@ -104,8 +106,10 @@ final class SegmentedLog implements PartitionLog {
         this.options = options;
         this.clock = clock;
         this.chain = new SegmentChain(disk, directory, options.segmentSettings(), state.segments(), removed);
-        this.recovery =
-                new RecoveryPoint(name, written, Math.min(recoveryPoint, state.endOffset()), state.startOffset());
+        long flushed = Math.max(
+                recoveryPoint, state.resumed().map(ResumeCheckpoint.Position::offset).orElse(0L));
+        this.recovery = new RecoveryPoint(name, written, Math.min(flushed, state.endOffset()), state.startOffset());
+        this.resume = new ResumeCheckpoint(this, disk, directory, state.resumed());
         this.cleaning = new LogCleaning(this, chain, recovery, cleanedTo);
         this.removals = new RemovalCheckpoint(disk, directory, state.removedEnd(), cleanedTo, state.endOffset());
         this.digests = new DigestCheckpoint(disk, directory, state.digest());
@@ -538,14 +542,15 @@ final class SegmentedLog implements PartitionLog {
             return;
         }
         if (newEnd >= endOffset) {
-            epochs = epochs.truncateFromEnd(newEnd);
-            publish();
+            truncateEpochs(newEnd);
             return;
         }
         view.requireLocal(newEnd);
         long bytesBefore = chain.sizeInBytes();
         recent = RecentAppends.NONE;
+        boolean resumePointLost;
         try {
+            resumePointLost = resume.beforeTruncation(newEnd);
             // the cut may fall into a batch or into missing offsets; it does not go below the segment
             recovery.lowerTo(chain.baseOffsetAt(newEnd), newEnd);
             snapshots.removeAbove(newEnd);
@@ -574,6 +579,24 @@ final class SegmentedLog implements PartitionLog {
                 .addKeyValue("bytesRemoved", bytesBefore - chain.sizeInBytes())
                 .log("Log truncated");
         publishCut();
+        if (resumePointLost) {
+            // At once, because a failover truncates many logs, and a start after a crash would read them whole.
+            resume.take().ifPresent(Runnable::run);
+        }
+    }
+
+    /** Only an empty log has an epoch that begins at its end. */
+    private void truncateEpochs(long newEnd) {
+        EpochHistory kept = epochs.truncateFromEnd(newEnd);
+        try {
+            if (!kept.equals(epochs)) {
+                resume.remove();
+            }
+        } catch (IOException e) {
+            throw goOffline("truncate", e);
+        }
+        epochs = kept;
+        publish();
     }
 
     private void publishCut() {
@@ -614,6 +637,7 @@ final class SegmentedLog implements PartitionLog {
         table.atLeast(producers.maxProducerId());
         recent = RecentAppends.NONE;
         try {
+            resume.remove();
             if (removedEnd > 0) {
                 removals.reserve(removedEnd);
                 removals.onRemoved(removedEnd);
@@ -873,6 +897,7 @@ final class SegmentedLog implements PartitionLog {
     boolean replace(List<Segment> old, Segment cleaned, long removedEnd) {
         requireOnline();
         try {
+            resume.beforeReplacing(old.getLast().baseOffset());
             boolean done = chain.replace(
                     old, cleaned, clock.millis(), options.retention().fileDeleteDelayMs());
             if (done && removedEnd > 0) {
@@ -880,6 +905,7 @@ final class SegmentedLog implements PartitionLog {
             }
             publish();
             if (done) {
+                chain.checkpoint(cleaned); // Without its checksum, a start after a crash would read the whole log.
                 // They can name a transaction whose marker is gone now.
                 snapshots.recent().removeBelow(view.endOffsetOf(chain.list().floor(cleaned.baseOffset())));
             }
@@ -904,6 +930,10 @@ final class SegmentedLog implements PartitionLog {
 
     ProducerSnapshots snapshots() {
         return snapshots;
+    }
+
+    ResumeCheckpoint resume() {
+        return resume;
     }
 
     DamageCheckpoint damage() {
@@ -1025,6 +1055,19 @@ final class SegmentedLog implements PartitionLog {
         return Optional.of(snapshotFlush);
     }
 
+    @Override
+    public CompletionStage<Void> storeResumePoint() {
+        if (!isStoringResumePoint()) {
+            resume.take().ifPresent(store -> resumeFlush = flusher.runInBackground(store));
+        }
+        return resumeFlush;
+    }
+
+    /** Any thread. */
+    boolean isStoringResumePoint() {
+        return !resumeFlush.isDone();
+    }
+
     private void writeSnapshots() {
         synchronized (recovery) { // The directory must not be renamed meanwhile.
             try {
@@ -1096,9 +1139,9 @@ final class SegmentedLog implements PartitionLog {
                 } else {
                     chain.active().seal();
                     snapshots.takeUnlessStored(endOffset, producers);
-                    snapshots.takeRecent(chain.active().size());
                     force();
                     LogLoader.writeEpochs(chain.disk(), chain.directory(), epochs);
+                    resume.take().ifPresent(Runnable::run);
                 }
                 chain.list().all().forEach(chain::checkpoint);
             } catch (IOException | InternalError | StorageFault e) {
@@ -1133,7 +1176,8 @@ final class SegmentedLog implements PartitionLog {
                 removals.copied(),
                 digests.stored(),
                 eviction.stored(),
-                view.damage());
+                view.damage(),
+                Optional.empty());
     }
 
     /** The log goes on in another directory, where all of it is on disk; the caller gives up the segments. Writer only. */

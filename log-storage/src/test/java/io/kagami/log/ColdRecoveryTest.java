@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.kagami.log.disk.DiskFile;
 import io.kagami.log.disk.FileDisk;
 import io.kagami.log.disk.WriteBuffer;
+import io.kagami.log.segment.FileNames;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -42,6 +43,7 @@ class ColdRecoveryTest {
             }
         }
         Files.delete(root.resolve(FileLogDirectory.CLEAN));
+        Files.delete(root.resolve("t-0/" + FileNames.RESUME));
         segment = root.resolve("t-0/00000000000000000000.log");
         append(batch(BATCHES));
         append(batch(BATCHES + 1));

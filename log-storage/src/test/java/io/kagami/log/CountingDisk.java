@@ -21,6 +21,10 @@ final class CountingDisk extends ForwardingDisk {
         return read.getOrDefault(file, 0L);
     }
 
+    long bytesRead() {
+        return read.values().stream().mapToLong(Long::longValue).sum();
+    }
+
     private void count(Path file, long bytes) {
         read.merge(file, Math.max(0, bytes), Long::sum);
     }
@@ -28,6 +32,12 @@ final class CountingDisk extends ForwardingDisk {
     @Override
     public DiskFile open(Path file) throws IOException {
         DiskFile opened = super.open(file);
+        return new CountedFile(opened, new CountedChannel(opened.channel(), file));
+    }
+
+    @Override
+    public DiskFile openReadOnly(Path file, boolean uncached) throws IOException {
+        DiskFile opened = super.openReadOnly(file, uncached);
         return new CountedFile(opened, new CountedChannel(opened.channel(), file));
     }
 

@@ -25,6 +25,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CompletionException;
@@ -39,7 +40,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * A log lives through everything at once: producers with retries, transactions, mirrored batches, cuts, rolls, retention, compaction,
- * clean stops and kills. After every step it is compared with {@link LifeModel}, which keeps all batches and compacts nothing. More
+ * resume points, clean stops and kills. After every step it is compared with {@link LifeModel}, which keeps all batches and compacts nothing. More
  * runs of each kind: {@code -Dlife.seeds=10000}; one run of each: {@code -Dseed=}.
  */
 class LogLifeTest {
@@ -128,6 +129,7 @@ class LogLifeTest {
         /** Whether the memory of producers may have lost earlier batches than the last: compaction drops those. */
         private boolean forgetful;
 
+        private Optional<Runnable> takenPoint = Optional.empty();
         private int epoch;
         /** Given to the log, with offsets, but not answered: it may be there after a power cut. */
         private ByteBuffer inFlight;
@@ -190,6 +192,7 @@ class LogLifeTest {
             for (int i = 0; i < 40; i++) {
                 nowMs += random.nextInt(200);
                 step();
+                resumePoint();
                 check();
             }
             if (random.nextBoolean()) {
@@ -200,7 +203,19 @@ class LogLifeTest {
             }
         }
 
+        /** Other steps come between the taking of a point and its storing, as they do on another thread. */
+        private void resumePoint() {
+            if (told.size() % 5 == 0) {
+                takenPoint.ifPresent(Runnable::run);
+                takenPoint = ((SegmentedLog) log).resume().take();
+            } else if (told.size() % 3 == 0) {
+                takenPoint.ifPresent(Runnable::run);
+                takenPoint = Optional.empty();
+            }
+        }
+
         private void open() throws IOException {
+            takenPoint = Optional.empty();
             InstantSource clock = () -> Instant.ofEpochMilli(nowMs);
             directory = FileLogDirectory.open(disk, root, name -> options, clock);
             log = directory.get(NAME).orElse(null);

@@ -203,6 +203,7 @@ class LogRepairTest {
         damaged.crashAndStart();
 
         assertThat(damaged.view().lastEpoch()).isEqualTo(3);
+        assertThat(damaged.scrub()).isTrue();
         damaged.repair(intact);
         assertThat(CompactedView.batches(damaged.view())).isEqualTo(CompactedView.batches(intact.view()));
     }

@@ -125,6 +125,9 @@ class RandomDamageTest {
             offset = BatchHeader.lastOffset(batch, 0) + 1;
             for (RepairedLog replica : replicas) {
                 replica.log().appendMirrored(batch.duplicate());
+                if (offset % 17 == 0) {
+                    replica.log().storeResumePoint().toCompletableFuture().join();
+                }
             }
         }
     }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.FileDisk;
 import io.kagami.log.segment.Segment;
+import io.kagami.log.segment.FileNames;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -78,6 +79,7 @@ class RecoveryRulesTest {
     /** As if the broker had died after this much was forced. */
     private void uncleanWith(long recoveryPoint) throws IOException {
         Files.deleteIfExists(root.resolve(FileLogDirectory.CLEAN));
+        Files.deleteIfExists(root.resolve(NAME + "/" + FileNames.RESUME));
         Files.writeString(root.resolve(OffsetFiles.RECOVERY_POINTS), "0\n1\nt 0 " + recoveryPoint + "\n");
     }
 

@@ -476,7 +476,7 @@ class SegmentedLogTest {
     }
 
     @Test
-    void damageInASealedSegmentAfterACleanStopLeavesTheRestReadable() throws IOException {
+    void damageInASealedSegmentAfterACleanStopLeavesTheRestReadable() throws Exception {
         options = new LogOptions(200, Long.MAX_VALUE, 0, 1 << 16);
         PartitionLog log = fresh();
         for (int i = 0; i < 3; i++) {
@@ -487,8 +487,9 @@ class SegmentedLogTest {
             channel.position(16).write(ByteBuffer.wrap(new byte[] {9}));
         }
         PartitionLog damaged = reopen();
-        assertThat(damaged.view().damage()).containsExactly(DamagedRange.pending(0, 1));
         assertThatThrownBy(() -> damaged.view().read(0, 3, 100, true)).isInstanceOf(StorageFault.class);
+        damaged.integrity().orElseThrow().repair(() -> List.of(RepairedLog.DOWN), Pace.UNLIMITED, Runnable::run);
+        assertThat(damaged.view().damage()).containsExactly(DamagedRange.pending(0, 1));
         try (LogSlice rest = damaged.view().read(1, 3, 100, true).orElseThrow()) {
             assertThat(rest.firstBatchOffset()).isEqualTo(1);
         }

@@ -12,6 +12,7 @@ import io.kagami.log.disk.FileCheck;
 import io.kagami.log.disk.FileDisk;
 import io.kagami.log.segment.FileNames;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -91,7 +92,7 @@ class SmallFilesTest {
         try (Stream<Path> files = Files.walk(root)) {
             for (Path file : files.toList()) {
                 if (file.getFileName().toString().matches(".*(-checkpoint|\\.copy|\\.metadata|\\.topic-id)")) {
-                    texts.put(file, Files.readString(file));
+                    texts.put(file, Files.readString(file, StandardCharsets.ISO_8859_1));
                 }
             }
         }

@@ -11,6 +11,7 @@ import io.kagami.log.disk.DiskSpace;
 import io.kagami.log.disk.FileDisk;
 import io.kagami.log.segment.Segment;
 import io.kagami.log.segment.SegmentSettings;
+import io.kagami.log.segment.FileNames;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -118,6 +119,7 @@ class StorageRulesTest {
         append(log, 6);
         directory.close();
         Files.delete(root.resolve(FileLogDirectory.CLEAN));
+        Files.delete(root.resolve(NAME + "/" + FileNames.RESUME));
         Files.writeString(root.resolve(OffsetFiles.RECOVERY_POINTS), "0\n1\nt 0");
         byte[] first = Files.readAllBytes(file(0, ".log"));
         System.arraycopy(new byte[150], 0, first, first.length - 150, 150); // A torn write.

@@ -2,6 +2,7 @@ package io.kagami.broker.partition;
 
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.partition.Partition.Mode;
+import io.kagami.log.LogName;
 import io.kagami.log.PartitionLog;
 import io.kagami.log.StorageFault;
 import io.kagami.log.core.Removal.Reason;
@@ -10,8 +11,9 @@ import io.kagami.mirror.cut.core.CutHold;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 
-/** Queues segment rolls, producer expiry and retention on the partition loops, and lists the logs for the cleaner. */
+/** Queues segment rolls, resume points, producer expiry and retention on the partition loops, and lists the logs for the cleaner. */
 public final class LogUpkeep {
     /** An idle log is checked this many times within its {@code segment.ms}, because each check is a task on its loop. */
     private static final int ROLL_CHECKS = 100;
@@ -24,13 +26,15 @@ public final class LogUpkeep {
         Phase of(TopicImage topic, int partition);
     }
 
+    private final Map<LogName, LocalPartition> byName;
     private final Collection<LocalPartition> partitions;
     private final RemovalHolds holds;
     private long rollCheckedMs;
 
-    /** @param partitions a live view of the node's replicas */
-    LogUpkeep(Collection<LocalPartition> partitions, RemovalHolds holds) {
-        this.partitions = partitions;
+    /** @param byName a live view of the node's replicas */
+    LogUpkeep(Map<LogName, LocalPartition> byName, RemovalHolds holds) {
+        this.byName = byName;
+        this.partitions = byName.values();
         this.holds = holds;
     }
 
@@ -52,6 +56,16 @@ public final class LogUpkeep {
             }
         }
         rollCheckedMs = nowMs;
+    }
+
+    /** A flush that fails takes its log offline, which {@link LogReopening#reconcile} notices. */
+    public void storeResumePoints(List<LogName> due) {
+        for (LogName name : due) {
+            LocalPartition partition = byName.get(name);
+            if (partition != null) {
+                partition.queueUpkeep(PartitionLog::storeResumePoint);
+            }
+        }
     }
 
     /** Lets every partition forget producers that have been idle for too long. */

@@ -103,7 +103,7 @@ public final class PartitionTable implements Partitions {
         this.logOptions = logOptions;
         this.topicDefaults = topicDefaults;
         this.holds = new RemovalHolds(this::image, cleaning);
-        this.upkeep = new LogUpkeep(byName.values(), holds);
+        this.upkeep = new LogUpkeep(byName, holds);
         this.reopening = new LogReopening(byName, this::image, directory, removal, logOptions, node, reopened -> {
             copies.ifPresent(all -> all.attach(reopened.id(), reopened.log()));
             place(reopened);

@@ -18,6 +18,7 @@ public final class HousekeepingLoop implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HousekeepingLoop.class);
     private static final long ROLL_EVERY_MS = 10_000;
     private static final long CHECKPOINT_EVERY_MS = 60_000;
+    private static final long RESUME_POINTS_EVERY_MS = 1_000;
     private static final long WATERMARKS_EVERY_MS = 5_000;
     private static final long FULL_RETENTION_EVERY_MS = 5_000;
     private static final long REMOVE_EVERY_MS = 1_000;
@@ -63,6 +64,9 @@ public final class HousekeepingLoop implements AutoCloseable {
         every(FULL_RETENTION_EVERY_MS, "Deleting old segments for a full disk", this::retainIfFull);
         every(REMOVE_EVERY_MS, "removing files of deleted segments", logs::removeDeleted);
         every(CHECKPOINT_EVERY_MS, "writing checkpoints", logs::checkpoint);
+        every(RESUME_POINTS_EVERY_MS, "Storing resume points", () -> partitions
+                .upkeep()
+                .storeResumePoints(logs.resumePointsDue(clock.millis())));
         every(FLUSH_EVERY_MS, "forcing what is due by flush.ms", () -> logs.flushDue(clock.millis()));
         every(HEAL_EVERY_MS, "opening what is offline", () -> logs.heal(clock.millis()));
         every(RECONCILE_EVERY_MS, "looking for partitions that are back", partitions.reopening()::reconcile);

@@ -71,6 +71,13 @@ public final class MappedTable implements Closeable {
         return table;
     }
 
+    /** A full table with this many entries. The file is not touched before {@link #remap()}. */
+    static MappedTable closed(Disk disk, Path path, int entryBytes, int entries) {
+        MappedTable table = new MappedTable(disk, path, entryBytes, entries, false);
+        table.count = entries;
+        return table;
+    }
+
     /**
      * Gives the file to a new table, which has the first entries and can grow. This one keeps those entries for its readers. The others are
      * zeroed instead of truncated, because a reader may be about to touch their pages.

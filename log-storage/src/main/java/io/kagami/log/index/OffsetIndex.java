@@ -26,6 +26,11 @@ public final class OffsetIndex implements Closeable {
                 baseOffset, MappedTable.open(disk, file, ENTRY_BYTES, Math.max(1, bytesMax / ENTRY_BYTES), growing));
     }
 
+    /** Of a sealed segment, without touching the file before {@link #remap}. */
+    public static OffsetIndex closed(Disk disk, Path file, long baseOffset, int entries) {
+        return new OffsetIndex(baseOffset, MappedTable.closed(disk, file, ENTRY_BYTES, entries));
+    }
+
     public void append(long lastOffset, int position) throws IOException {
         table.prepare();
         table.putInt(0, Math.toIntExact(lastOffset - baseOffset));

@@ -14,20 +14,27 @@ public final class TimeIndex implements Closeable {
 
     private final long baseOffset;
     private final MappedTable table;
-    private long lastTimestampMs = -1;
+    private long lastTimestampMs;
 
     private TimeIndex(long baseOffset, MappedTable table) {
+        this(baseOffset, table, table.count() > 0 ? table.readLong(table.count() - 1, 0) : -1);
+    }
+
+    private TimeIndex(long baseOffset, MappedTable table, long lastTimestampMs) {
         this.baseOffset = baseOffset;
         this.table = table;
-        if (table.count() > 0) {
-            lastTimestampMs = timestamp(table.count() - 1);
-        }
+        this.lastTimestampMs = lastTimestampMs;
     }
 
     public static TimeIndex open(Disk disk, Path file, long baseOffset, int bytesMax, boolean growing)
             throws IOException {
         return new TimeIndex(
                 baseOffset, MappedTable.open(disk, file, ENTRY_BYTES, Math.max(1, bytesMax / ENTRY_BYTES), growing));
+    }
+
+    /** Of a sealed segment, without touching the file before {@link #remap}. */
+    public static TimeIndex closed(Disk disk, Path file, long baseOffset, int entries) {
+        return new TimeIndex(baseOffset, MappedTable.closed(disk, file, ENTRY_BYTES, entries), Long.MAX_VALUE);
     }
 
     /** Adds the entry when its timestamp is larger than all before. */

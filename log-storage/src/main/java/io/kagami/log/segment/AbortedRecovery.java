@@ -22,7 +22,9 @@ final class AbortedRecovery implements Closeable {
     private int matching;
     private boolean differs;
 
-    AbortedRecovery(Disk disk, Path directory, Segment segment) {
+    /** @param skipped the entries of the batches before the scan */
+    AbortedRecovery(Disk disk, Path directory, Segment segment, int skipped) {
+        this.matching = skipped;
         this.disk = disk;
         this.spillFile = FileNames.of(directory, segment.baseOffset(), FileNames.TXN_INDEX + Checkpoint.TEMPORARY);
         this.stored = new AbortedCursor(segment);

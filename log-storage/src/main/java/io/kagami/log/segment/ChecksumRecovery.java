@@ -2,6 +2,7 @@ package io.kagami.log.segment;
 
 import io.kagami.log.core.HeaderDigest;
 import io.kagami.log.disk.Disk;
+import io.kagami.log.disk.DiskFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -14,20 +15,43 @@ final class ChecksumRecovery {
     private final HeaderDigest.Builder scanned = new HeaderDigest.Builder();
     private final boolean coversAborts;
     private Optional<SegmentChecksum> stored;
+    /** Of the batches before the scan. */
+    private final HeaderDigest skipped;
     /** Of as many bytes as the file covers. */
-    private HeaderDigest prefix = HeaderDigest.EMPTY;
+    private HeaderDigest prefix;
 
-    /** Deletes a transaction index that has changed, so the segment must not be open yet. A short one may only lack unflushed entries. */
-    ChecksumRecovery(Disk disk, Path directory, long baseOffset) throws IOException {
+    /**
+     * Removes the entries of a transaction index that has changed, so the segment must not be open yet. A short one may only lack unflushed entries.
+     *
+     * @param before of the batches before the scan, whose entries were verified
+     */
+    ChecksumRecovery(Disk disk, Path directory, long baseOffset, SegmentChecksum before) throws IOException {
         this.disk = disk;
         this.directory = directory;
         this.baseOffset = baseOffset;
-        this.stored = SegmentChecksum.read(disk, directory, baseOffset);
+        this.skipped = before.digest();
+        this.prefix = skipped;
+        this.stored = SegmentChecksum.read(disk, directory, baseOffset)
+                .filter(checksum -> checksum.digest().bytes() >= skipped.bytes());
         Path index = FileNames.of(directory, baseOffset, FileNames.TXN_INDEX);
         this.coversAborts = stored.isPresent() && stored.get().aborts().areIn(disk, index);
         if (!coversAborts && stored.isPresent() && stored.get().aborts().fitIn(disk, index)) {
-            disk.delete(index);
+            keepEntries(index, before.aborts().entries());
         }
+    }
+
+    private void keepEntries(Path index, int entries) throws IOException {
+        if (entries == 0) {
+            disk.delete(index);
+            return;
+        }
+        try (DiskFile file = disk.open(index)) {
+            file.truncate((long) entries * AbortedTxnIndex.ENTRY_BYTES);
+        }
+    }
+
+    private HeaderDigest found() {
+        return skipped.plus(scanned.build());
     }
 
     boolean coversAborts() {
@@ -43,7 +67,7 @@ final class ChecksumRecovery {
         if (covers(batch)
                 && batch.position() + batch.sizeInBytes()
                         == stored.get().digest().bytes()) {
-            prefix = scanned.build();
+            prefix = found();
         }
     }
 
@@ -66,8 +90,8 @@ final class ChecksumRecovery {
 
     /** A segment with several changed headers stays suspect, because only another copy can repair it. */
     void applyTo(SegmentIntegrity integrity) {
-        integrity.onLoaded(scanned.build(), stored);
+        integrity.onLoaded(found(), stored);
         stored.ifPresent(
-                checksum -> integrity.inherit(scanned.build().minus(prefix).plus(checksum.digest())));
+                checksum -> integrity.inherit(found().minus(prefix).plus(checksum.digest())));
     }
 }

@@ -17,6 +17,7 @@ public final class FileNames {
     public static final String REMOVALS = "removed-offset-checkpoint";
     public static final String START_DIGEST = "start-digest-checkpoint";
     public static final String EVICTED = "evicted-range-checkpoint";
+    public static final String RESUME = "resume-checkpoint";
     public static final String METADATA = "partition.metadata";
 
     /** Behind the name of a file that compaction is writing; worth nothing after a crash. */

@@ -46,6 +46,8 @@ public final class Segment {
     private long latestLast = -1;
     private long firstTimestampMs = -1;
     private int bytesSinceEntry;
+    private long endOffset;
+    private volatile boolean stateStored;
 
     private Segment(
             Disk disk,
@@ -62,7 +64,9 @@ public final class Segment {
         this.baseOffset = baseOffset;
         this.settings = settings;
         this.createdMs = createdMs;
-        this.files = new SegmentFiles(disk, disk.cache(directory.getParent()), log, offsets, times, aborted);
+        this.endOffset = baseOffset;
+        Path path = log == null ? path() : log.path();
+        this.files = new SegmentFiles(disk, disk.cache(directory.getParent()), path, log, offsets, times, aborted);
         this.offsets = offsets;
         this.times = times;
         this.aborted = aborted;
@@ -108,6 +112,33 @@ public final class Segment {
             SegmentFiles.closeAll(e, times, offsets, log);
             throw e;
         }
+    }
+
+    /** A sealed one whose files are opened by its first lease. Empty if its transaction index is not that of the state. */
+    static Optional<Segment> closed(Disk disk, Path directory, SegmentState state, SegmentSettings settings, long nowMs)
+            throws IOException {
+        long base = state.baseOffset();
+        AbortedTxnIndex aborted = AbortedTxnIndex.open(disk, FileNames.of(directory, base, FileNames.TXN_INDEX));
+        try (aborted) {
+            if (!aborted.isWhole() || !state.checksum().aborts().equals(SegmentChecksum.Aborts.of(aborted.blocks()))) {
+                return Optional.empty();
+            }
+        }
+        Segment segment = new Segment(
+                disk,
+                directory,
+                base,
+                settings,
+                Math.min(nowMs, disk.modifiedMs(FileNames.of(directory, base, FileNames.LOG))),
+                null,
+                OffsetIndex.closed(disk, FileNames.of(directory, base, FileNames.INDEX), base, state.offsetEntries()),
+                TimeIndex.closed(disk, FileNames.of(directory, base, FileNames.TIME_INDEX), base, state.timeEntries()),
+                aborted);
+        segment.files.register();
+        segment.restore(state);
+        segment.integrity.onLoaded(state.checksum().digest(), Optional.of(state.checksum()));
+        segment.stateStored = true;
+        return Optional.of(segment);
     }
 
     /** A new empty one; leftovers of the same name are removed first. */
@@ -361,13 +392,59 @@ public final class Segment {
     }
 
     /** Takes over what a walk over all its batches would have found; see {@link TrustedLoad}. */
-    void restore(long firstMs, TimeMark latestMark, int tailBytes, int bytes) {
+    void restore(long firstMs, TimeMark latestMark, int tailBytes, int bytes, long end) {
+        endOffset = end;
         firstTimestampMs = firstMs;
         latestMs = latestMark.timestampMs();
         latestBase = latestMark.baseOffset();
         latestLast = latestMark.lastOffset();
         bytesSinceEntry = tailBytes;
         loaded(bytes, bytes);
+    }
+
+    void restore(SegmentState state) {
+        restore(state.firstTimestampMs(), state.latest(), state.bytesSinceEntry(), state.bytes(), state.endOffset());
+    }
+
+    /** After the last batch, or the base offset. Writer only, unless the segment is sealed. */
+    public long endOffset() {
+        return endOffset;
+    }
+
+    /** Needs a digest. Between two appends on the writer, or on any thread if the segment is sealed. */
+    public SegmentState state() {
+        return new SegmentState(
+                new SegmentChecksum(integrity.digest().orElseThrow(), integrity.aborts()),
+                baseOffset,
+                endOffset,
+                firstTimestampMs,
+                latest,
+                bytesSinceEntry,
+                offsets.count(),
+                times.count());
+    }
+
+    /** Lets a start load this sealed and flushed segment without opening it. Any thread. */
+    public void storeState() throws IOException {
+        if (!stateStored) {
+            forceIndexes();
+            files.force(FileNames.of(directory, baseOffset, FileNames.CHECKSUM), Optional.of(state().encode()));
+            stateStored = true;
+        }
+    }
+
+    public boolean hasStoredState() {
+        return stateStored;
+    }
+
+    /** Flushes the offset and time indexes, which {@link #force} leaves to the kernel. Any thread. */
+    public void forceIndexes() throws IOException {
+        if (offsets.count() > 0) {
+            files.force(FileNames.of(directory, baseOffset, FileNames.INDEX), Optional.empty());
+        }
+        if (times.count() > 0) {
+            files.force(FileNames.of(directory, baseOffset, FileNames.TIME_INDEX), Optional.empty());
+        }
     }
 
     /** Publishes the batches found in the file, of which {@code flushedBytes} are known to be on disk. */
@@ -411,6 +488,7 @@ public final class Segment {
     }
 
     private void noteTime(long batchBase, long batchLast, long maxTimestamp, int position) {
+        endOffset = batchLast + 1;
         if (position == 0) {
             firstTimestampMs = maxTimestamp;
         }
@@ -560,7 +638,7 @@ public final class Segment {
     }
 
     /**
-     * Stands before the batch of an index entry. The index is checked as a whole only when the last stop was not clean: an entry that
+     * Stands before the batch of an index entry. A start does not check the flushed entries: one that
      * does not describe a batch is passed over here.
      *
      * @param fallback position of a batch, to begin at when there is no such entry or a later one when it is not right

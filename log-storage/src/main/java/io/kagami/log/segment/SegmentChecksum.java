@@ -14,8 +14,9 @@ import java.util.zip.CRC32C;
  * flushed, so a crash can leave it older, invalid or ahead of the segment. It is deleted durably before the segment is truncated.
  */
 public record SegmentChecksum(HeaderDigest digest, Aborts aborts) {
+    static final int BYTES = 46;
+
     private static final short VERSION = 0;
-    private static final int BYTES = 46;
 
     /** The first entries of a transaction index. */
     public record Aborts(int entries, int checksum) {
@@ -54,24 +55,30 @@ public record SegmentChecksum(HeaderDigest digest, Aborts aborts) {
             return Optional.empty();
         }
         try (DiskFile opened = disk.openReadOnly(file, false)) {
-            ByteBuffer in = opened.readUpTo(BYTES, 0);
-            if (in.limit() < BYTES || in.getInt() != crc(in.duplicate()) || in.getShort() != VERSION) {
-                return Optional.empty();
-            }
-            return Optional.of(new SegmentChecksum(
-                    new HeaderDigest(in.getInt(), in.getLong(), in.getInt(), in.getLong(), in.getLong()),
-                    new Aborts(in.getInt(), in.getInt())));
+            return decode(opened.readUpTo(BYTES, 0));
         }
     }
 
-    void write(Disk disk, Path directory, long baseOffset) throws IOException {
+    static Optional<SegmentChecksum> decode(ByteBuffer in) {
+        if (in.limit() < BYTES || in.getInt() != crc(in.duplicate()) || in.getShort() != VERSION) {
+            return Optional.empty();
+        }
+        return Optional.of(new SegmentChecksum(
+                new HeaderDigest(in.getInt(), in.getLong(), in.getInt(), in.getLong(), in.getLong()),
+                new Aborts(in.getInt(), in.getInt())));
+    }
+
+    ByteBuffer encode() {
         ByteBuffer out = ByteBuffer.allocate(BYTES).putInt(0).putShort(VERSION);
         out.putInt(digest.bytes()).putLong(digest.baseOffsets()).putInt(digest.leaderEpochs());
         out.putLong(digest.contents()).putLong(digest.headers());
         out.putInt(aborts.entries()).putInt(aborts.checksum());
-        out.putInt(0, crc(out.slice(Integer.BYTES, BYTES - Integer.BYTES)));
+        return out.putInt(0, crc(out.slice(Integer.BYTES, BYTES - Integer.BYTES))).flip();
+    }
+
+    void write(Disk disk, Path directory, long baseOffset) throws IOException {
         try (DiskFile file = disk.open(FileNames.of(directory, baseOffset, FileNames.CHECKSUM))) {
-            file.write(out.flip(), 0);
+            file.write(encode(), 0);
         }
     }
 
@@ -81,7 +88,7 @@ public record SegmentChecksum(HeaderDigest digest, Aborts aborts) {
         }
     }
 
-    private static int crc(ByteBuffer bytes) {
+    static int crc(ByteBuffer bytes) {
         CRC32C crc = new CRC32C();
         crc.update(bytes);
         return (int) crc.getValue();

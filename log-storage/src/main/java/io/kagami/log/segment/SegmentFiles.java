@@ -37,7 +37,7 @@ final class SegmentFiles implements FileCache.Entry {
     private final AbortedTxnIndex aborted;
 
     /** Changes to and from {@link #CLOSED} only under the monitor. */
-    private final AtomicInteger leases = new AtomicInteger(1);
+    private final AtomicInteger leases;
 
     private volatile Path path;
     private volatile DiskFile log;
@@ -52,12 +52,23 @@ final class SegmentFiles implements FileCache.Entry {
     private volatile int flushedBytes;
     private volatile int bytesAtEviction;
 
-    /** Takes over open files. The caller has a lease, and must call {@link #register}. */
+    /**
+     * Takes over the files. The caller must call {@link #register}, and has a lease if they are open.
+     *
+     * @param log null if they are closed
+     */
     SegmentFiles(
-            Disk disk, FileCache cache, DiskFile log, OffsetIndex offsets, TimeIndex times, AbortedTxnIndex aborted) {
+            Disk disk,
+            FileCache cache,
+            Path path,
+            DiskFile log,
+            OffsetIndex offsets,
+            TimeIndex times,
+            AbortedTxnIndex aborted) {
+        this.leases = new AtomicInteger(log == null ? CLOSED : 1);
         this.disk = disk;
         this.cache = cache;
-        this.path = log.path();
+        this.path = path;
         this.log = log;
         this.offsets = offsets;
         this.times = times;
@@ -66,8 +77,10 @@ final class SegmentFiles implements FileCache.Entry {
 
     void register() {
         cache.countSegments(1);
-        cache.add(this);
-        cache.trim();
+        if (log != null) {
+            cache.add(this);
+            cache.trim();
+        }
     }
 
     /** Needs a lease. */
@@ -264,6 +277,23 @@ final class SegmentFiles implements FileCache.Entry {
     synchronized void ifAttached(DiskAction action) throws IOException {
         if (!detached) {
             action.run();
+        }
+    }
+
+    /** Writes these bytes, if any, at the start of a derived file, and flushes it. Does nothing if the segment has left its log. */
+    void force(Path file, Optional<ByteBuffer> content) throws IOException {
+        DiskFile opened;
+        synchronized (this) { // Only while the name is used, because a reader would wait for the fsync.
+            if (detached) {
+                return;
+            }
+            opened = disk.open(file);
+        }
+        try (opened) {
+            if (content.isPresent()) {
+                opened.write(content.get(), 0);
+            }
+            opened.force();
         }
     }
 

@@ -16,6 +16,9 @@ import org.slf4j.LoggerFactory;
 public final class SegmentLoad {
     private static final Logger LOG = LoggerFactory.getLogger(SegmentLoad.class);
 
+    /** A shorter scan would spend more on sampling the page cache than direct reads save. */
+    private static final int DIRECT_BYTES_MIN = 16 << 20;
+
     private final Disk disk;
     private final Path directory;
     private final SegmentSettings settings;
@@ -72,13 +75,26 @@ public final class SegmentLoad {
 
     /** @param nextOffset least offset the first batch may have */
     public Loaded load(long baseOffset, long nextOffset, Mode mode) throws IOException {
-        ChecksumRecovery checksum = new ChecksumRecovery(disk, directory, baseOffset);
+        return load(SegmentState.empty(baseOffset), nextOffset, mode);
+    }
+
+    /** Scans only the batches after a state that the segment {@linkplain FlushedSegments#beginsWith begins with}. The mode must be growing. */
+    public Loaded resume(SegmentState from, Mode mode) throws IOException {
+        new FlushedSegments(disk, directory, settings, nowMs).truncateIndexes(from);
+        return load(from, from.endOffset(), mode);
+    }
+
+    private Loaded load(SegmentState from, long nextOffset, Mode mode) throws IOException {
+        long baseOffset = from.baseOffset();
+        ChecksumRecovery checksum = new ChecksumRecovery(disk, directory, baseOffset, from.checksum());
         Segment segment = Segment.open(disk, directory, baseOffset, settings, mode.growing(), nowMs);
-        try (AbortedRecovery aborted = new AbortedRecovery(disk, directory, segment);
-                SegmentReader direct = mode.checkCrc()
+        segment.restore(from);
+        try (AbortedRecovery aborted = new AbortedRecovery(
+                        disk, directory, segment, from.checksum().aborts().entries());
+                SegmentReader direct = mode.checkCrc() && segment.log().size() - from.bytes() >= DIRECT_BYTES_MIN
                         ? SegmentReader.ifCold(disk, segment.log()).orElse(null)
                         : null) {
-            IndexCheck check = new IndexCheck(segment, mode.growing());
+            IndexCheck check = new IndexCheck(segment, mode.growing(), from);
             BatchScan.Source file = direct == null ? segment.log()::read : direct::readOrFail;
             Loaded scanned = scan(segment, file, Math.max(baseOffset, nextOffset), mode, check, aborted, checksum);
             if (!check.fits()) {
@@ -111,12 +127,13 @@ public final class SegmentLoad {
             ChecksumRecovery checksum)
             throws IOException {
         long fileBytes = segment.log().size();
-        BatchScan scan = new BatchScan(file, 0, Math.min(fileBytes, Integer.MAX_VALUE), BatchScan.threadWindow());
+        int from = segment.size();
+        BatchScan scan = new BatchScan(file, from, Math.min(fileBytes, Integer.MAX_VALUE), BatchScan.threadWindow());
         long end = nextOffset;
-        int flushed = 0;
+        int flushed = from;
         long gap = 0;
         AbortedCursor verified = checksum.coversAborts() ? new AbortedCursor(segment) : null;
-        Verified intact = Verified.NOTHING;
+        Verified intact = from == 0 ? Verified.NOTHING : new Verified(segment.baseOffset(), from, end);
         String fault = null;
         while (scan.next()) {
             fault = fault(segment, scan, end, mode);
@@ -220,7 +237,9 @@ public final class SegmentLoad {
         private long lastTimeEntryMs = -1;
         private boolean fits = true;
 
-        IndexCheck(Segment segment, boolean growing) {
+        IndexCheck(Segment segment, boolean growing, SegmentState from) {
+            this.offsetEntry = from.offsetEntries();
+            this.timeEntry = from.timeEntries();
             this.growing = growing;
             this.segment = segment;
             this.offsets = segment.offsets();

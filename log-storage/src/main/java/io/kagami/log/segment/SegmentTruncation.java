@@ -107,7 +107,7 @@ public final class SegmentTruncation {
     private Truncated keepIndexes(Segment old, int bytes, Kept kept, Optional<HeaderDigest> digest) throws IOException {
         old.cutTo(bytes);
         Segment segment = old.reopenWith(kept.offsetEntries(), kept.timeEntries(), kept.endOffset(), settings, nowMs);
-        segment.restore(kept.firstMs(), kept.latest(), kept.bytesSinceEntry(), bytes);
+        segment.restore(kept.firstMs(), kept.latest(), kept.bytesSinceEntry(), bytes, kept.endOffset());
         segment.integrity().onLoaded(bytes == 0 ? HeaderDigest.EMPTY : digest.orElse(null), Optional.empty());
         segment.release();
         return new Truncated(segment, kept.endOffset());

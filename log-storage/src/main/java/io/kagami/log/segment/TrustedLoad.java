@@ -96,7 +96,7 @@ public final class TrustedLoad {
         if (tail.position() != bytes || end < 0 || end - 1 - segment.baseOffset() > Integer.MAX_VALUE) {
             return null;
         }
-        segment.restore(firstMs, latest, (int) (bytes - from), (int) bytes);
+        segment.restore(firstMs, latest, (int) (bytes - from), (int) bytes, end);
         segment.integrity().onLoaded(stored.map(SegmentChecksum::digest).orElse(null), stored);
         return new Loaded(segment, end, lastBatch, epoch);
     }
