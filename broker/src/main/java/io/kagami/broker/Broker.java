@@ -57,6 +57,7 @@ import io.kagami.broker.storage.repair.NodeFiles;
 import io.kagami.broker.storage.repair.Repairs;
 import io.kagami.broker.tools.MetadataDirectory;
 import io.kagami.log.LogDirectories;
+import io.kagami.log.LogStart;
 import io.kagami.log.ProducerMemory;
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.FileDisk;
@@ -220,6 +221,8 @@ public final class Broker implements AutoCloseable {
                 "replication", new ClusterMember(config, live, cluster, network, diskWatch::awakeMs, fatal));
         member.register(config, bound.endpoints());
         started.add("clean shutdown mark", this::markCleanShutdown);
+        LogStart logStart = new LogStart(live.now().recoveryThreads(), member::mayOpenLater, clock);
+        health.watch(logStart);
         health.notReady("recovering the logs in " + config.logDirs());
         DiskLoop disks = started.add(
                 "disk space",
@@ -242,7 +245,7 @@ public final class Broker implements AutoCloseable {
                         name -> options.logOptions(cluster.image(), name),
                         member::hostedTopicId,
                         clock,
-                        live.now().recoveryThreads()));
+                        logStart));
         health.notReady("recording the state of the log directories in the metadata");
         DirectoryAuditLoop audit = started.add("directory audit", member.auditOf(logs, diskWatch.watch(), fatal));
         LocalNode node = member.localNode(audit);

@@ -65,6 +65,7 @@ public final class FileLogDirectory implements LogDirectory {
     private final List<SegmentedLog> replaced = new ArrayList<>();
     private final Set<Path> savedByRecovery = ConcurrentHashMap.newKeySet();
     private final LogMaker maker;
+    private final LateLoads lateLoads;
     private final DetachedLogs detached;
     private final WriteProbe probe;
     private final Retries retries = new Retries();
@@ -89,6 +90,7 @@ public final class FileLogDirectory implements LogDirectory {
         disk.forceDirectory(root);
         this.offsets = new OffsetFiles(disk, root);
         this.maker = new LogMaker(disk, this, logs);
+        this.lateLoads = new LateLoads(disk, this::directoryOf);
         this.detached = new DetachedLogs(disk, this);
         this.probe = new WriteProbe(disk, root);
         for (Path child : disk.list(root)) {
@@ -117,7 +119,7 @@ public final class FileLogDirectory implements LogDirectory {
     static FileLogDirectory open(
             Disk disk, Path directory, Function<LogName, LogOptions> options, InstantSource clock) {
         FileLogDirectory opened = prepare(disk, directory, clock);
-        opened.openLogs(options, Map.of(), 1);
+        opened.openLogs(options, Map.of(), LogStart.whole(1, clock));
         return opened;
     }
 
@@ -160,25 +162,51 @@ public final class FileLogDirectory implements LogDirectory {
     }
 
     /** @param refusals logs that must not be opened, and why */
-    void openLogs(Function<LogName, LogOptions> logOptions, Map<LogName, String> refusals, int parallel) {
+    void openLogs(Function<LogName, LogOptions> logOptions, Map<LogName, String> refusals, LogStart start) {
         options = logOptions;
-        threads = parallel;
+        threads = start.threads();
         opened = true;
         refused.putAll(refusals);
         long begun = clock.millis();
-        RecoveryLoop.forEach(
-                disk, parallel, found.stream().sorted(DirectoryNames.ORDER).toList(), name -> openFirst(name)
-                        .ifPresent(this::add));
+        Map<LogName, LogStart.Load> loads =
+                found.stream().collect(Collectors.toMap(name -> name, name -> start.begin()));
+        // After a clean stop, the cluster relies on each log from the start.
+        Map<Boolean, List<LogName>> late = found.stream()
+                .sorted(DirectoryNames.ORDER)
+                .collect(Collectors.partitioningBy(name -> !clean && start.mayOpenLater(name)));
+        RecoveryLoop.forEach(disk, threads, late.get(false), name -> {
+            openFirst(name, loads.get(name)).ifPresent(this::add);
+            start.finish(loads.get(name));
+        });
+        StorageFault loading = new StorageFault("the node is still recovering it after a crash", null);
+        late.get(true)
+                .forEach(name ->
+                        add(new OfflineLog(name, hostedIds.apply(name).orElse(new UUID(0, 0)), loading, true)));
+        lateLoads.open(late.get(true), loads, threads, (name, load) -> {
+            openLate(name, load);
+            start.finish(load);
+        });
         LOG.atInfo()
                 .addKeyValue("directory", root)
                 .addKeyValue("logs", logs.size())
+                .addKeyValue(
+                        "stillLoading",
+                        logs.values().stream().filter(PartitionLog::isLoading).count())
                 .addKeyValue("clean", clean)
                 .addKeyValue("tookMs", clock.millis() - begun)
                 .log("Data directory opened");
     }
 
+    private void openLate(LogName name, LogStart.Load load) {
+        synchronized (monitor(name)) {
+            if (!load.isCancelled()) {
+                openFirst(name, load).ifPresentOrElse(this::add, () -> logs.remove(name));
+            }
+        }
+    }
+
     /** Empty when there is no more than what a create left that did not get far. */
-    private Optional<PartitionLog> openFirst(LogName name) {
+    private Optional<PartitionLog> openFirst(LogName name, LogStart.Load load) {
         String refusal = refused.get(name);
         if (refusal != null) {
             LOG.atError()
@@ -192,7 +220,9 @@ public final class FileLogDirectory implements LogDirectory {
             if (!wasCreated(directory)) {
                 return Optional.empty();
             }
-            return Optional.of(load(name, clean, offsets.recoveryPoint(name), offsets.startOffset(name)));
+            return Optional.of(load(name, clean, offsets.recoveryPoint(name), offsets.startOffset(name), load));
+        } catch (LogStart.Load.Cancelled e) {
+            return get(name);
         } catch (IOException | RuntimeException | InternalError e) {
             StorageFault fault =
                     new StorageFault("cannot open log " + name + " in " + directory + ": " + FileReason.of(e), e);
@@ -214,7 +244,8 @@ public final class FileLogDirectory implements LogDirectory {
         }
     }
 
-    private SegmentedLog load(LogName name, boolean wasClean, long recoveryPoint, long startOffset) throws IOException {
+    private SegmentedLog load(LogName name, boolean wasClean, long recoveryPoint, long startOffset, LogStart.Load load)
+            throws IOException {
         Path directory = directoryOf(name);
         Optional<UUID> written = TopicIdFiles.recover(disk, directory).or(() -> hostedIds.apply(name));
         if (written.isEmpty()) {
@@ -223,7 +254,7 @@ public final class FileLogDirectory implements LogDirectory {
         LogOptions wanted = options.apply(name);
         LogLoader.Before before = new LogLoader.Before(
                 wasClean, recoveryPoint, startOffset, offsets.unbrokenFrom(name), offsets.abortedCount(name));
-        LogLoader loader = loader(directory, wanted);
+        LogLoader loader = loader(directory, wanted, load);
         UUID id = written.orElse(new UUID(0, 0));
         RecoverySalvage salvage = recoverySalvage(name, id);
         LogLoader.State state;
@@ -235,7 +266,7 @@ public final class FileLogDirectory implements LogDirectory {
                     .addKeyValue("reason", e.getMessage())
                     .log("Log is damaged");
             new LogRescue(disk, directory, before, recoveryPoint, salvage).run();
-            loader = loader(directory, wanted);
+            loader = loader(directory, wanted, load);
             state = loader.load(before, salvage);
         }
         offsets.loaded(name, state.unbrokenFrom());
@@ -307,8 +338,9 @@ public final class FileLogDirectory implements LogDirectory {
         return savedByRecovery.stream().sorted().toList();
     }
 
-    private LogLoader loader(Path directory, LogOptions wanted) {
-        return new LogLoader(disk, directory, wanted.segmentSettings(), wanted.producerExpiryMs(), clock.millis());
+    private LogLoader loader(Path directory, LogOptions wanted, LogStart.Load load) {
+        return new LogLoader(
+                disk, directory, wanted.segmentSettings(), wanted.producerExpiryMs(), clock.millis(), load);
     }
 
     Path directoryOf(LogName name) {
@@ -379,7 +411,8 @@ public final class FileLogDirectory implements LogDirectory {
     SegmentedLog empty(NewLog wanted) throws IOException {
         offsets.forget(List.of(wanted.name())); // of one whose directory was removed by hand
         Path directory = directoryOf(wanted.name());
-        LogLoader.State state = loader(directory, wanted.options()).create();
+        LogLoader.State state =
+                loader(directory, wanted.options(), new LogStart.Load()).create();
         offsets.loaded(wanted.name(), state.unbrokenFrom());
         return log(wanted.name(), directory, wanted.topicId(), wanted.options(), state, 0, -1);
     }
@@ -387,6 +420,7 @@ public final class FileLogDirectory implements LogDirectory {
     @Override
     public void detach(LogName name, Disposal disposal) {
         requireOpen();
+        lateLoads.cancel(name);
         synchronized (monitor(name)) {
             PartitionLog log = logs.remove(name);
             if (log != null) {
@@ -433,7 +467,7 @@ public final class FileLogDirectory implements LogDirectory {
     void found(LogName name) {
         found.add(name);
         if (opened) {
-            openFirst(name).ifPresent(this::add);
+            openFirst(name, new LogStart.Load()).ifPresent(this::add);
         }
     }
 
@@ -522,7 +556,7 @@ public final class FileLogDirectory implements LogDirectory {
     }
 
     private boolean isServing(PartitionLog log) {
-        return !closed.get() && !log.offline() && logs.get(log.name()) == log;
+        return !closed.get() && !log.offline() && log.equals(logs.get(log.name()));
     }
 
     @Override
@@ -567,7 +601,7 @@ public final class FileLogDirectory implements LogDirectory {
     public void heal(long nowMs) {
         replaced.removeIf(old -> old.release("it was opened anew"));
         List<PartitionLog> due = offlineLogs.logs().stream()
-                .filter(log -> !refused.containsKey(log.name()))
+                .filter(log -> !refused.containsKey(log.name()) && !log.isLoading())
                 .filter(log -> !(log instanceof SegmentedLog segmented) || segmented.retired())
                 .filter(log -> retries.due(log.name(), nowMs))
                 .toList();
@@ -582,7 +616,7 @@ public final class FileLogDirectory implements LogDirectory {
             failed.awaitFlush(); // It could write a snapshot of batches that the recovery truncates.
         }
         synchronized (monitor(name)) {
-            if (closed.get() || logs.get(name) != old) {
+            if (closed.get() || !old.equals(logs.get(name))) {
                 return;
             }
             boolean damaged = false;
@@ -633,7 +667,7 @@ public final class FileLogDirectory implements LogDirectory {
                             recoverySalvage(name, old.topicId()))
                     .run();
         }
-        SegmentedLog log = load(name, false, point, start);
+        SegmentedLog log = load(name, false, point, start, new LogStart.Load());
         long end = log.view().endOffset();
         boolean lost = open && end < old.view().endOffset();
         (lost ? LOG.atError() : LOG.atInfo())
@@ -656,8 +690,9 @@ public final class FileLogDirectory implements LogDirectory {
 
     @Override
     public List<State> states() {
-        int offline = offlineLogs.logs().size();
-        return List.of(new State(root, logs.size(), offline, Optional.ofNullable(probe.trouble())));
+        long failed =
+                offlineLogs.logs().stream().filter(log -> !log.isLoading()).count();
+        return List.of(new State(root, logs.size(), (int) failed, Optional.ofNullable(probe.trouble())));
     }
 
     @Override
@@ -678,6 +713,7 @@ public final class FileLogDirectory implements LogDirectory {
     /** Fences all logs, because the directory is gone from under them, and gives up the lock; nothing is written. */
     void abandon(StorageFault why) {
         if (closed.compareAndSet(false, true)) {
+            lateLoads.close();
             logs.replaceAll((name, log) -> {
                 if (log instanceof SegmentedLog segmented) {
                     segmented.fence(why);
@@ -709,6 +745,7 @@ public final class FileLogDirectory implements LogDirectory {
         if (!closed.compareAndSet(false, true)) {
             return;
         }
+        lateLoads.close();
         flusher.close();
         AtomicBoolean allClean = new AtomicBoolean(true);
         RecoveryLoop.forEach(disk, Math.max(threads, RecoveryLoop.DISK_THREADS), logs(), log -> {

@@ -40,7 +40,7 @@ public final class LogDirectories implements LogDirectory {
     private final InstantSource clock;
     private final Function<LogName, LogOptions> options;
     private final Function<LogName, Optional<UUID>> hostedIds;
-    private final int recoveryThreads;
+    private final LogStart start;
     private final List<Slot> slots = new ArrayList<>();
     private final LogMoves moves;
 
@@ -67,13 +67,13 @@ public final class LogDirectories implements LogDirectory {
             InstantSource clock,
             Function<LogName, LogOptions> options,
             Function<LogName, Optional<UUID>> hostedIds,
-            int recoveryThreads) {
+            LogStart start) {
         this.hostedIds = hostedIds;
         this.disk = new WatchedDisk(disk, watch);
         this.watch = watch;
         this.clock = clock;
         this.options = options;
-        this.recoveryThreads = recoveryThreads;
+        this.start = start;
         this.moves = new LogMoves(this.disk, clock, this);
     }
 
@@ -133,7 +133,8 @@ public final class LogDirectories implements LogDirectory {
             Function<LogName, LogOptions> options,
             InstantSource clock,
             int recoveryThreads) {
-        return open(disk, watch, paths, options, name -> Optional.empty(), clock, recoveryThreads);
+        return open(
+                disk, watch, paths, options, name -> Optional.empty(), clock, LogStart.whole(recoveryThreads, clock));
     }
 
     /** @param hostedIds the topic id that a log had when the node last ran, for a partition directory that has lost its own */
@@ -144,9 +145,9 @@ public final class LogDirectories implements LogDirectory {
             Function<LogName, LogOptions> options,
             Function<LogName, Optional<UUID>> hostedIds,
             InstantSource clock,
-            int recoveryThreads) {
+            LogStart start) {
         refuseIfOverlapping(paths);
-        LogDirectories all = new LogDirectories(disk, watch, clock, options, hostedIds, recoveryThreads);
+        LogDirectories all = new LogDirectories(disk, watch, clock, options, hostedIds, start);
         paths.forEach(path -> all.slots.add(new Slot(path, new UpkeepLoop(disk.threads(), all.slots.size()))));
         try {
             all.openAll();
@@ -233,7 +234,7 @@ public final class LogDirectories implements LogDirectory {
         });
         RecoveryLoop.forEach(disk, slots.size(), prepared.keySet(), slot -> {
             FileLogDirectory directory = prepared.get(slot);
-            directory.openLogs(options, refused, recoveryThreads);
+            directory.openLogs(options, refused, start);
             slot.directory = directory;
         });
         if (open().isEmpty()) {
@@ -499,6 +500,7 @@ public final class LogDirectories implements LogDirectory {
     /** On the threads of the directories; does not wait for them. */
     @Override
     public void heal(long nowMs) {
+        start.report();
         slots.forEach(slot -> slot.upkeep.offer(() -> heal(slot, nowMs)));
     }
 
@@ -540,7 +542,7 @@ public final class LogDirectories implements LogDirectory {
                                 + " Move one of them away and restart");
             }
         }
-        directory.openLogs(options, refused, recoveryThreads);
+        directory.openLogs(options, refused, LogStart.whole(start.threads(), clock));
         synchronized (moves) { // of two directories that are opened at the same time the later one sees the other
             List<FileLogDirectory> all = open();
             all.add(directory);

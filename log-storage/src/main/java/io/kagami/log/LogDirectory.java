@@ -137,7 +137,7 @@ public interface LogDirectory extends AutoCloseable {
      * One directory.
      *
      * @param logs how many it holds, as far as known
-     * @param offline how many of them are offline
+     * @param offline how many of them are offline, apart from those that are still loading
      * @param trouble what is wrong with the directory itself; empty when nothing is
      */
     record State(Path path, int logs, int offline, Optional<String> trouble) {}

@@ -62,6 +62,7 @@ final class LogLoader implements SegmentLoad.Sink {
     private final SegmentSettings settings;
     private final long nowMs;
     private final long producerExpiryMs;
+    private final LogStart.Load progress;
     private ProducerTable seen = ProducerMemory.PROCESS.newTable();
     private EpochHistory epochs = EpochHistory.EMPTY;
     private ProducerSnapshots.Loaded snapshot;
@@ -86,7 +87,9 @@ final class LogLoader implements SegmentLoad.Sink {
      */
     record Before(boolean clean, long recoveryPoint, long startOffset, long unbrokenFrom, long aborted) {
         Before flushedTo(long offset) {
-            return clean ? this : new Before(false, Math.max(recoveryPoint, offset), startOffset, unbrokenFrom, aborted);
+            return clean
+                    ? this
+                    : new Before(false, Math.max(recoveryPoint, offset), startOffset, unbrokenFrom, aborted);
         }
 
         /** Whether a gap between two segments is damage. Without the checkpoint, a checksum that has lost its segment still tells. */
@@ -119,7 +122,14 @@ final class LogLoader implements SegmentLoad.Sink {
             Optional<ResumeCheckpoint.Position> resumed) {}
 
     /** @param producerExpiryMs see {@link LogOptions} */
-    LogLoader(Disk disk, Path directory, SegmentSettings settings, long producerExpiryMs, long nowMs) {
+    LogLoader(
+            Disk disk,
+            Path directory,
+            SegmentSettings settings,
+            long producerExpiryMs,
+            long nowMs,
+            LogStart.Load load) {
+        this.progress = load;
         this.producerExpiryMs = producerExpiryMs;
         this.disk = disk;
         this.directory = directory;
@@ -250,7 +260,8 @@ final class LogLoader implements SegmentLoad.Sink {
 
     /** A later snapshot is better than a replay, because linked segments and placeholders do not tell all about their producers. */
     private void continueFrom(ResumePoint point, long firstDoubtful, ProducerSnapshots snapshots) throws IOException {
-        ProducerTable producers = ProducerSnapshots.read(point.snapshots().getLast()).table();
+        ProducerTable producers =
+                ProducerSnapshots.read(point.snapshots().getLast()).table();
         seen.discard();
         seen = producers;
         epochs = point.epochs();
@@ -662,6 +673,7 @@ final class LogLoader implements SegmentLoad.Sink {
 
     @Override
     public Aborted onBatch(BatchScan batch) throws IOException {
+        progress.onBatch(batch.sizeInBytes());
         ControlRecord control = batch.control(); // may move the window
         int epoch = BatchHeader.leaderEpoch(batch.header(), batch.at());
         epochs = epochs.assign(epoch, batch.baseOffset());

@@ -260,7 +260,7 @@ final class LogRescue {
         long end = parts.isEmpty() ? base : parts.get(parts.size() - 1).endOffset();
         Path index = FileNames.of(directory, base, FileNames.TXN_INDEX);
         Optional<SegmentChecksum> checksum = SegmentChecksum.read(disk, directory, base);
-        boolean indexIntact = checksum.isPresent() ? checksum.get().aborts().areIn(disk, index) : file != NO_FILE;
+        boolean indexIntact = checksum.isPresent() ? checksum.get().aborts().areIn(disk, index) : !file.equals(NO_FILE);
         LostOutcomes outcomes = new LostOutcomes(
                 disk,
                 file,

@@ -17,13 +17,20 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 
-/** A log that could not be opened: it has a name, and a reason that every other call answers with. Its files are left as they are. */
+/** A log that is not open: it has a name, and a reason that every other call answers with. Its files are left as they are. */
 final class OfflineLog implements PartitionLog, LogView {
     private final LogName name;
     private final UUID topicId;
     private final StorageFault reason;
+    private final boolean loading;
 
     OfflineLog(LogName name, UUID topicId, StorageFault reason) {
+        this(name, topicId, reason, false);
+    }
+
+    /** @param loading see {@link #isLoading} */
+    OfflineLog(LogName name, UUID topicId, StorageFault reason, boolean loading) {
+        this.loading = loading;
         this.name = name;
         this.topicId = topicId;
         this.reason = reason;
@@ -51,6 +58,11 @@ final class OfflineLog implements PartitionLog, LogView {
     @Override
     public boolean offline() {
         return true;
+    }
+
+    @Override
+    public boolean isLoading() {
+        return loading;
     }
 
     @Override

@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
@@ -300,6 +299,11 @@ public interface PartitionLog {
 
     /** Whether the log takes no more writes. */
     boolean offline();
+
+    /** Whether it is offline only because a {@link LogStart} has not opened it yet. The open log is another object. */
+    default boolean isLoading() {
+        return false;
+    }
 
     /** Why it is offline; empty when it is not. */
     Optional<StorageFault> fault();

@@ -113,7 +113,8 @@ final class ResumeCheckpoint {
                 sealed |= i < segments.count() - 1;
             }
         }
-        long cheapBytes = BatchScan.WINDOW_BYTES + (point == null ? 0L : (long) BYTES_PER_FILE_BYTE * point.fileBytes());
+        long cheapBytes =
+                BatchScan.WINDOW_BYTES + (point == null ? 0L : (long) BYTES_PER_FILE_BYTE * point.fileBytes());
         return (sealed || bytes > cheapBytes) && isHealthy() ? new Backlog(bytes, sealed) : Backlog.NONE;
     }
 
@@ -199,7 +200,8 @@ final class ResumeCheckpoint {
     synchronized void scrub(FileCheck check) {
         Path file = directory.resolve(FileNames.RESUME);
         check.attempt(file, () -> {
-            if (stored.isPresent() && !read(disk, directory).map(Stored::position).equals(stored)) {
+            if (stored.isPresent()
+                    && !read(disk, directory).map(Stored::position).equals(stored)) {
                 remove();
                 check.onRepaired(file);
             }

@@ -60,7 +60,8 @@ final class ResumeSchedule {
     /** @param storing the points that are not stored yet */
     List<LogName> due(Map<LogName, Backlog> backlogs, int storing, long nowMs) {
         List<Candidate> candidates = backlogs.entrySet().stream()
-                .map(log -> new Candidate(log.getKey(), log.getValue(), waitingSinceMs.getOrDefault(log.getKey(), nowMs)))
+                .map(log ->
+                        new Candidate(log.getKey(), log.getValue(), waitingSinceMs.getOrDefault(log.getKey(), nowMs)))
                 .sorted(Comparator.comparingLong((Candidate each) -> -each.backlog.bytes())
                         .thenComparing(Candidate::log, DirectoryNames.ORDER))
                 .toList();

@@ -107,7 +107,8 @@ final class SegmentedLog implements PartitionLog {
         this.clock = clock;
         this.chain = new SegmentChain(disk, directory, options.segmentSettings(), state.segments(), removed);
         long flushed = Math.max(
-                recoveryPoint, state.resumed().map(ResumeCheckpoint.Position::offset).orElse(0L));
+                recoveryPoint,
+                state.resumed().map(ResumeCheckpoint.Position::offset).orElse(0L));
         this.recovery = new RecoveryPoint(name, written, Math.min(flushed, state.endOffset()), state.startOffset());
         this.resume = new ResumeCheckpoint(this, disk, directory, state.resumed());
         this.cleaning = new LogCleaning(this, chain, recovery, cleanedTo);

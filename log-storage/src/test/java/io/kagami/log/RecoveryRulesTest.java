@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.FileDisk;
-import io.kagami.log.segment.Segment;
 import io.kagami.log.segment.FileNames;
+import io.kagami.log.segment.Segment;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

@@ -218,7 +218,13 @@ class ResumePointTest {
 
     private static void appendKeyed(RepairedLog replica, int batches) {
         for (int i = 0; i < batches; i++) {
-            replica.log().append(Keyed.batch().at(1_000).put("k" + i % 3, "v".repeat(1_000)).build(), 0);
+            replica.log()
+                    .append(
+                            Keyed.batch()
+                                    .at(1_000)
+                                    .put("k" + i % 3, "v".repeat(1_000))
+                                    .build(),
+                            0);
         }
     }
 
@@ -259,7 +265,14 @@ class ResumePointTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"[0-9]+[.]index", "[0-9]+[.]timeindex", "[0-9]+[.]txnindex", "[0-9]+[.]checksum", FileNames.RESUME})
+    @ValueSource(
+            strings = {
+                "[0-9]+[.]index",
+                "[0-9]+[.]timeindex",
+                "[0-9]+[.]txnindex",
+                "[0-9]+[.]checksum",
+                FileNames.RESUME
+            })
     void aDamagedFileIsRebuiltFromTheBatches(String pattern) throws IOException {
         for (int which = 0; which < 4; which++) {
             RepairedLog replica = filled("a" + which, 290);
@@ -306,7 +319,10 @@ class ResumePointTest {
         replica.close();
         Segment.deleteFiles(disk, temp.resolve("a/t-0"), base);
         replica.start();
-        assertThat(replica.view().damage().isEmpty() ? replica.view().endOffset() : replica.view().damage().getFirst().startOffset())
+        assertThat(
+                        replica.view().damage().isEmpty()
+                                ? replica.view().endOffset()
+                                : replica.view().damage().getFirst().startOffset())
                 .isEqualTo(base);
     }
 
@@ -332,7 +348,8 @@ class ResumePointTest {
         FileCheck check = new FileCheck();
         replica.directory().scrubFiles(check, Pace.UNLIMITED);
         assertThat(check.repaired()).containsExactly(file);
-        assertThat(log(replica).resume().backlog().bytes()).isEqualTo(replica.view().sizeInBytes());
+        assertThat(log(replica).resume().backlog().bytes())
+                .isEqualTo(replica.view().sizeInBytes());
     }
 
     /** The worst disk keeps only what was flushed, and another one also a random part of the rest. */
@@ -375,6 +392,8 @@ class ResumePointTest {
         long first = replica.log().producers().entry(0).firstOffset();
         replica.log().appendMirrored(Keyed.marker(290, 1, 2_000, 0, 0, ControlRecord.ABORT));
         bytesReadByACrash(replica);
-        assertThat(replica.view().abortedIn(290, 291)).extracting(AbortedTxn::firstOffset).containsExactly(first);
+        assertThat(replica.view().abortedIn(290, 291))
+                .extracting(AbortedTxn::firstOffset)
+                .containsExactly(first);
     }
 }

@@ -6,6 +6,7 @@ import static io.kagami.log.TestBatches.message;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kagami.log.clean.Pace;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ControlBatch;
 import io.kagami.log.disk.DiskSpace;

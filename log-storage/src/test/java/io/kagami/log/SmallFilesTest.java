@@ -235,8 +235,14 @@ class SmallFilesTest {
             assertThat(directory.get(NAME).orElseThrow().topicId()).isEqualTo(TopicIdFiles.UNKNOWN);
         }
         DiskWatch watch = new DiskWatch(List.of(root), System::nanoTime);
-        try (LogDirectory directory =
-                LogDirectories.open(disk, watch, List.of(root), name -> OPTIONS, name -> Optional.of(ID), CLOCK, 1)) {
+        try (LogDirectory directory = LogDirectories.open(
+                disk,
+                watch,
+                List.of(root),
+                name -> OPTIONS,
+                name -> Optional.of(ID),
+                CLOCK,
+                LogStart.whole(1, CLOCK))) {
             assertWhole(directory);
         }
     }

@@ -337,7 +337,7 @@ public enum BrokerKey {
             "Directory of the metadata log. Defaults to cluster_metadata in the first log directory. If it names a log directory, cluster_metadata in that one is used."),
     RECOVERY_THREADS(
             "num.recovery.threads.per.data.dir",
-            "2",
+            "8",
             ints(1, 1024),
             Update.DYNAMIC,
             "Threads per log directory that load logs at startup. Shutdown uses at least 8."),
@@ -929,7 +929,8 @@ public enum BrokerKey {
                             case DEFAULT -> "Default for";
                             case MIN -> "Lower bound of";
                             case MAX -> "Upper bound of";
-                        } + " the group config " + group.key() + ".");
+                        }
+                        + " the group config " + group.key() + ".");
     }
 
     /** The broker-level default of a topic config. */

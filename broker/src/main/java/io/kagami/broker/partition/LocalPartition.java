@@ -904,6 +904,16 @@ final class LocalPartition implements Replica {
         return offline ? found != null && (found != current || !found.offline()) : current.offline();
     }
 
+    @Override
+    public boolean delaysElection() {
+        return isLoading() && role.image().leader() == PartitionImage.NO_LEADER;
+    }
+
+    boolean isLoading() {
+        PartitionLog current = log;
+        return current != null && current.isLoading();
+    }
+
     /** Whether it has got another leader epoch since it went offline. */
     boolean beginsAnew() {
         return leaderEpoch > lastEpochOnline;

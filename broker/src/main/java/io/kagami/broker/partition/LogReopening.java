@@ -118,8 +118,7 @@ public final class LogReopening {
             boolean lost = found == null && offline && complete;
             boolean returns = lost || (found != null && offline && !found.offline());
             if (returns && !image.get().brokers().singleNode()) {
-                // The cluster must know of the failure first, or it would trust records that recovery has removed.
-                if (each.role().image().offline().contains(node.id())) {
+                if (mayReturn(each)) {
                     unaudited.put(each, lost);
                 }
             } else if (lost && hasUnclaimedCopy(each)) {
@@ -146,6 +145,14 @@ public final class LogReopening {
                         }
                     });
         }
+    }
+
+    /**
+     * The cluster must know of the failure first, or it would trust records that recovery has removed. It knows of a crash from the
+     * registration, but a replica that was elected while it was loading must first give up that leadership.
+     */
+    private boolean mayReturn(LocalPartition replica) {
+        return replica.role().image().offline().contains(node.id()) || replica.delaysElection();
     }
 
     /** Whether the bucket has a copy that the next round would replace with the empty log, unless the metadata records the loss. */
@@ -183,7 +190,8 @@ public final class LogReopening {
 
     private void reopen(LocalPartition partition, boolean lost) {
         LogName name = partition.logName();
-        if (byName.get(name) != partition) {
+        if (byName.get(name) != partition
+                || (partition.isLoading() && !image.get().brokers().singleNode() && !mayReturn(partition))) {
             return;
         }
         TopicImage topic = image.get().topics().get(partition.topic());

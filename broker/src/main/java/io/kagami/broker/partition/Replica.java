@@ -16,6 +16,12 @@ public interface Replica extends Partition {
 
     ReplicaRole role();
 
+    /**
+     * Whether the node is still opening the log, and the partition has no leader. Such a replica is not reported as offline, so that the election
+     * waits for its log: after a power failure, it may be the longest.
+     */
+    boolean delaysElection();
+
     /** The metadata index of the last pending truncation that is durable in this log, or -1. */
     long truncatedIndex();
 

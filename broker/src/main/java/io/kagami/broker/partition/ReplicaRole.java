@@ -279,7 +279,8 @@ public final class ReplicaRole {
     private ReplicaState newState(LogView view) {
         Watermarks stored = node.checkpoint().getOrDefault(id, Watermarks.ZERO);
         if (view == null) {
-            return new ReplicaState(id, node.id(), Watermarks.ZERO, 0, 0);
+            // The log limits them when it is open.
+            return new ReplicaState(id, node.id(), stored, stored.high(), stored.lastStable());
         }
         // A partition that had one replica until now has committed its whole log.
         Watermarks committed = image != null

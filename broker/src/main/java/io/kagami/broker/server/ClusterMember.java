@@ -4,6 +4,7 @@ import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.config.BrokerKey;
 import io.kagami.broker.config.ClusterConfig;
 import io.kagami.broker.metadata.RaftCluster;
+import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.Registration;
 import io.kagami.broker.metadata.core.Registration.Endpoint;
@@ -117,6 +118,15 @@ public final class ClusterMember implements AutoCloseable {
         return Optional.ofNullable(cluster.image().topics().get(name.topic()))
                 .filter(topic -> watermarksAtStart.containsKey(new PartitionId(topic.id(), name.partition())))
                 .map(topic -> Uuids.toJava(topic.id()));
+    }
+
+    /** The coordinators read their logs at the start, and only the start removes a log that the node no longer hosts. */
+    public boolean mayOpenLater(LogName name) {
+        return !OwnTopics.holdsState(name.topic())
+                && hostedTopicId(name)
+                        .flatMap(id -> cluster.image().partition(new PartitionId(Uuids.toKafka(id), name.partition())))
+                        .filter(partition -> partition.hostedBy(cluster.nodeId()))
+                        .isPresent();
     }
 
     public void scrub(FileCheck check) {

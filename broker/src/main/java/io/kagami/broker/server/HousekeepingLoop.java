@@ -58,15 +58,17 @@ public final class HousekeepingLoop implements AutoCloseable {
                 "forgetting idle producers",
                 () -> partitions.upkeep().expireProducers(settled.millis()));
         every(EVICTION_WARNING_EVERY_MS, "Reporting evicted producers", ProducerMemory.PROCESS::warnIfEvicted);
-        every(retentionEveryMs, "deleting old segments", () -> partitions
-                .upkeep()
-                .retain(settled.millis()));
+        every(
+                retentionEveryMs,
+                "deleting old segments",
+                () -> partitions.upkeep().retain(settled.millis()));
         every(FULL_RETENTION_EVERY_MS, "Deleting old segments for a full disk", this::retainIfFull);
         every(REMOVE_EVERY_MS, "removing files of deleted segments", logs::removeDeleted);
         every(CHECKPOINT_EVERY_MS, "writing checkpoints", logs::checkpoint);
-        every(RESUME_POINTS_EVERY_MS, "Storing resume points", () -> partitions
-                .upkeep()
-                .storeResumePoints(logs.resumePointsDue(clock.millis())));
+        every(
+                RESUME_POINTS_EVERY_MS,
+                "Storing resume points",
+                () -> partitions.upkeep().storeResumePoints(logs.resumePointsDue(clock.millis())));
         every(FLUSH_EVERY_MS, "forcing what is due by flush.ms", () -> logs.flushDue(clock.millis()));
         every(HEAL_EVERY_MS, "opening what is offline", () -> logs.heal(clock.millis()));
         every(RECONCILE_EVERY_MS, "looking for partitions that are back", partitions.reopening()::reconcile);

@@ -14,6 +14,7 @@ import io.kagami.broker.partition.PartitionTable;
 import io.kagami.broker.storage.hang.DiskHang;
 import io.kagami.broker.storage.hang.HungDisks;
 import io.kagami.log.LogDirectory;
+import io.kagami.log.LogStart;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.status.TotalLag;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
@@ -47,6 +48,7 @@ public final class NodeHealth implements StatusPage.Source {
     private volatile String notReadyReason = "starting";
 
     private volatile Parts parts;
+    private volatile Optional<LogStart> logStart = Optional.empty();
 
     public NodeHealth(BrokerConfig config, Supplier<List<DiskHang>> localHangs) {
         this.config = config;
@@ -55,6 +57,19 @@ public final class NodeHealth implements StatusPage.Source {
 
     public void notReady(String reason) {
         notReadyReason = reason;
+    }
+
+    public void watch(LogStart start) {
+        logStart = Optional.of(start);
+    }
+
+    /** Empty unless the start is still opening a log. */
+    public Optional<LogStart.Progress> logProgress() {
+        return logStart.flatMap(LogStart::progress);
+    }
+
+    private Optional<String> recovery() {
+        return logProgress().map(LogStart.Progress::text);
     }
 
     /** Must precede {@link #ready}. */
@@ -71,16 +86,19 @@ public final class NodeHealth implements StatusPage.Source {
         String reason = notReadyReason;
         return reason == null
                 ? List.of()
-                : Stream.concat(Stream.of(reason), DiskHang.lines(localHangs.get()).stream())
+                : Stream.of(List.of(reason), recovery().stream().toList(), DiskHang.lines(localHangs.get()))
+                        .flatMap(List::stream)
                         .toList();
     }
 
     /** What a node that serves clients lacks before another node may be stopped. */
     public List<String> behind() {
         RaftCluster cluster = parts.cluster();
-        return Stream.concat(
-                        CatchUp.missing(config.nodeId(), cluster.image(), cluster.quorum()).stream(),
-                        parts.services().reachability().missing().stream())
+        return Stream.of(
+                        recovery().stream().toList(),
+                        CatchUp.missing(config.nodeId(), cluster.image(), cluster.quorum()),
+                        parts.services().reachability().missing())
+                .flatMap(List::stream)
                 .toList();
     }
 
@@ -94,6 +112,7 @@ public final class NodeHealth implements StatusPage.Source {
         RaftCluster cluster = parts.cluster();
         RequestHandlers.Services services = parts.services();
         List<String> troubles = new ArrayList<>(DiskHang.lines(parts.hungDisks().all()));
+        recovery().ifPresent(progress -> troubles.add("this node is still recovering from a crash: " + progress));
         services.scrub().status().describe(config.nodeId()).findings().forEach(found -> troubles.add(found.text()));
         KnownDamage.findings(services.mirrors().damage().ledLosses()).forEach(found -> troubles.add(found.text()));
         services.nodes().ownCertificates().forEach(found -> troubles.add(found.text()));

@@ -11,6 +11,7 @@ import io.kagami.broker.partition.core.ReplicaState;
 import io.kagami.broker.server.NodeHealth;
 import io.kagami.broker.storage.repair.Repairs;
 import io.kagami.log.LogOptions;
+import io.kagami.log.LogStart;
 import io.kagami.log.PartitionLog;
 import io.kagami.log.disk.Disk;
 import io.kagami.mirror.copy.fetch.FlightBudget;
@@ -24,6 +25,7 @@ import java.lang.reflect.Field;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
 
@@ -65,6 +67,10 @@ public final class BrokerAccess {
                 .services().shares().findings().stream()
                         .map(NodeFinding::notice)
                         .toList();
+    }
+
+    public static Optional<LogStart.Progress> logProgress(Broker broker) {
+        return ((NodeHealth) field(broker, "health")).logProgress();
     }
 
     public static LogOptions logOptions(Partition partition) {

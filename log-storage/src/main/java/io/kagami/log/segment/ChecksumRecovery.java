@@ -91,7 +91,6 @@ final class ChecksumRecovery {
     /** A segment with several changed headers stays suspect, because only another copy can repair it. */
     void applyTo(SegmentIntegrity integrity) {
         integrity.onLoaded(found(), stored);
-        stored.ifPresent(
-                checksum -> integrity.inherit(found().minus(prefix).plus(checksum.digest())));
+        stored.ifPresent(checksum -> integrity.inherit(found().minus(prefix).plus(checksum.digest())));
     }
 }

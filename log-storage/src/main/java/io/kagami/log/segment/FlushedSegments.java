@@ -44,7 +44,8 @@ public final class FlushedSegments {
     }
 
     private Optional<Segment> loadByChecksum(long baseOffset, long bytes) throws IOException {
-        SegmentChecksum checksum = SegmentChecksum.read(disk, directory, baseOffset).orElse(null);
+        SegmentChecksum checksum =
+                SegmentChecksum.read(disk, directory, baseOffset).orElse(null);
         if (checksum == null
                 || checksum.digest().bytes() != bytes
                 || !checksum.aborts().areIn(disk, file(baseOffset, FileNames.TXN_INDEX))) {

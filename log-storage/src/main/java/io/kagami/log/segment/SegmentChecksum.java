@@ -73,7 +73,8 @@ public record SegmentChecksum(HeaderDigest digest, Aborts aborts) {
         out.putInt(digest.bytes()).putLong(digest.baseOffsets()).putInt(digest.leaderEpochs());
         out.putLong(digest.contents()).putLong(digest.headers());
         out.putInt(aborts.entries()).putInt(aborts.checksum());
-        return out.putInt(0, crc(out.slice(Integer.BYTES, BYTES - Integer.BYTES))).flip();
+        return out.putInt(0, crc(out.slice(Integer.BYTES, BYTES - Integer.BYTES)))
+                .flip();
     }
 
     void write(Disk disk, Path directory, long baseOffset) throws IOException {

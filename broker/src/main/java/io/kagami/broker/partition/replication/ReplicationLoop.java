@@ -241,7 +241,11 @@ public final class ReplicationLoop implements AutoCloseable {
         }
         reportDueMs = nowMs.getAsLong() + REPORT_EVERY_MS;
         reportable.removeIf(replica -> !mayNeedReport(replica));
-        List<Replica> replicas = image.brokers().singleNode() ? awaitingTruncation() : List.copyOf(reportable);
+        List<Replica> replicas = image.brokers().singleNode()
+                ? awaitingTruncation()
+                : reportable.stream()
+                        .filter(replica -> !replica.delaysElection())
+                        .toList();
         BrokerReports.next(image, self, replicas.stream().map(this::describe).toList())
                 .ifPresent(change -> {
                     reporting = true;

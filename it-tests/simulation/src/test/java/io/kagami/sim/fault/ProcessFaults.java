@@ -13,6 +13,8 @@ final class ProcessFaults {
 
     private static final long QUIET_MS = 1_000;
 
+    private static final long LATE_LOGS_MS = 10_000;
+
     private ProcessFaults() {}
 
     static void kill(Faults faults) {
@@ -37,6 +39,9 @@ final class ProcessFaults {
         faults.claim(List.of(node), () -> {
             if (faults.random.nextInt(4) == 0) {
                 node.stop();
+            } else if (node.ready() && faults.random.nextBoolean()) {
+                faults.note(node + " stores its resume points");
+                node.storeResumePoints();
             }
             crashSoon(faults, node);
             node.kill();
@@ -47,11 +52,25 @@ final class ProcessFaults {
     /** A start may be interrupted too, several times. */
     static void restartLater(Faults faults, Node node) {
         faults.hold();
+        if (faults.kinds.contains(Fault.SLOW_DISKS) && faults.random.nextBoolean()) {
+            startWithSlowLogs(faults, node);
+        }
         node.start();
         while (faults.kinds.contains(Fault.CRASH_AT_DISK_CALL) && !faults.ending() && faults.random.nextBoolean()) {
             crashSoon(faults, node);
             node.start();
         }
+    }
+
+    /** After a crash, the node serves before the logs of one partition number are open. */
+    private static void startWithSlowLogs(Faults faults, Node node) {
+        String suffix = "-" + faults.random.nextInt(2) + "/";
+        faults.note(node + " is slow to read the logs *" + suffix);
+        node.data().holdReads(path -> path.contains(suffix) && !path.contains("/__"));
+        node.start();
+        faults.hold(LATE_LOGS_MS, node::ready);
+        faults.hold();
+        node.data().holdReads(path -> false);
     }
 
     private static void crashSoon(Faults faults, Node node) {

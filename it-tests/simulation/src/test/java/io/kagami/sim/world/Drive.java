@@ -31,6 +31,7 @@ public final class Drive {
     private Predicate<DiskCall> hangs = call -> false;
     private Predicate<DiskCall> fails = call -> false;
     private String faultyPaths = "";
+    private Predicate<String> heldReads = path -> false;
     private boolean failedRead;
 
     Drive(Scheduler scheduler) {
@@ -62,6 +63,12 @@ public final class Drive {
         hangs = calls;
     }
 
+    /** The reads of these paths do not return until the next call of this method or {@link #repair}. The other faults stay as they are. */
+    public void holdReads(Predicate<String> paths) {
+        heldReads = paths;
+        wakeHungCalls();
+    }
+
     /** These calls fail with EIO until {@link #repair}. */
     public void fail(Predicate<DiskCall> calls) {
         fails = calls;
@@ -89,12 +96,17 @@ public final class Drive {
         hangs = call -> false;
         fails = call -> false;
         volume.capacity(CAPACITY_BYTES);
+        holdReads(path -> false);
+    }
+
+    private void wakeHungCalls() {
         hungCalls.forEach(Runnable::run);
         hungCalls.clear();
     }
 
     void call(DiskCall call, Path path) throws IOException {
-        while (hangs.test(call) && isFaulty(path)) {
+        while ((hangs.test(call) && isFaulty(path))
+                || (call == DiskCall.READ && heldReads.test(String.valueOf(path)))) {
             scheduler.await(Strand.Wait.DISK, Long.MAX_VALUE, hungCalls::add);
         }
         if (call == DiskCall.FORCE) {

@@ -6,6 +6,7 @@ import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.metadata.RaftCluster;
 import io.kagami.broker.partition.PartitionTable;
 import io.kagami.broker.storage.repair.Repairs;
+import io.kagami.log.LogName;
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.FileCache;
 import io.kagami.sim.disk.SimFileSystem;
@@ -139,6 +140,18 @@ public final class Node {
         });
     }
 
+    /** Makes every log store a resume point now, as its schedule would later. The node must be ready. */
+    public void storeResumePoints() {
+        PartitionTable table = partitions();
+        var unused = process.start("resume points", () -> {
+            table.upkeep()
+                    .storeResumePoints(table.replicas().stream()
+                            .map(replica -> new LogName(replica.topic(), replica.partition()))
+                            .toList());
+            return null;
+        });
+    }
+
     /** Whether bytes were damaged so soon after their append that a fetch does not verify them. */
     public boolean hasFreshDamage() {
         return freshDamage;
@@ -178,7 +191,8 @@ public final class Node {
                     if (failure == null) {
                         broker = result;
                         started.spawn(
-                                "audit", () -> BrokerAccess.cluster(result).listen((before, after) -> {
+                                "audit",
+                                () -> BrokerAccess.cluster(result).listen((before, after) -> {
                                     auditor.check(after);
                                     steps.onApplied(this, after);
                                 }));
