@@ -67,8 +67,7 @@ record CompactionRow(GeneratedLogs.Keys keys, int times) implements Row {
         GeneratedLogs logs = new GeneratedLogs("compaction", 1, bytes, BATCH_BYTES, segmentBytes, keys);
         Shelves shelves = new Shelves(lab, logs, brokerConfig(), name() + "-" + run);
         try (SlowDisk disk = SlowDisk.of(lab.options().dir());
-                StoredBroker broker = shelves.writable(system);
-                Admin admin = Fill.admin(broker.bootstrap())) {
+                StoredBroker broker = shelves.writable(system)) {
             shelves.take(system);
             broker.startCold(disk);
             PageCache.evict(broker.data());
@@ -78,7 +77,7 @@ record CompactionRow(GeneratedLogs.Keys keys, int times) implements Row {
             SlowDisk.Reads diskBefore = disk.reads();
             long before = ProcessUse.readBytes(broker.pid());
             double cpu = ProcessUse.cpuSeconds(broker.pid());
-            compact(admin);
+            compact(broker);
             awaitEndOfReads(broker, before + bytes / SEGMENTS);
             figures.put(READ, (ProcessUse.readBytes(broker.pid()) - before) / 1e6);
             disk.reads().since(diskBefore).putInto(figures, "");
@@ -101,13 +100,15 @@ record CompactionRow(GeneratedLogs.Keys keys, int times) implements Row {
         return config;
     }
 
-    private static void compact(Admin admin) {
+    private static void compact(StoredBroker broker) {
         List<AlterConfigOp> changes = Stream.of(
                         new ConfigEntry("cleanup.policy", "compact"), new ConfigEntry("min.cleanable.dirty.ratio", "0"))
                 .map(entry -> new AlterConfigOp(entry, AlterConfigOp.OpType.SET))
                 .toList();
         ConfigResource topic = new ConfigResource(ConfigResource.Type.TOPIC, GeneratedLogs.TOPIC);
-        Fill.get(admin.incrementalAlterConfigs(Map.of(topic, changes)).all());
+        try (Admin admin = Fill.admin(broker.bootstrap())) {
+            Fill.get(admin.incrementalAlterConfigs(Map.of(topic, changes)).all());
+        }
     }
 
     /** A running Kagami writes the cleaner's checkpoint only once a minute, so that confirms the end only after the stop. */
