@@ -15,9 +15,9 @@ record CrashRow(int batchBytes, int times) implements Row {
     static final String SERVING = "all serve after s";
 
     private static final int BYTES_PER_SECOND = 5_000_000;
-    /** Each record gets a batch of its own, and the kill causes no warnings about retries. */
+    /** Each record gets a batch of its own, and after the kill the producer neither retries nor waits for new metadata. */
     private static final Map<String, Object> PRODUCER =
-            Map.of("acks", "1", "batch.size", 0, "linger.ms", 5, "retries", 0);
+            Map.of("acks", "1", "batch.size", 0, "linger.ms", 5, "retries", 0, "metadata.recovery.strategy", "none");
 
     @Override
     public String name() {
