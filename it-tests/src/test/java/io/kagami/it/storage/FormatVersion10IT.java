@@ -11,7 +11,9 @@ import io.kagami.it.support.KagamiProcess;
 import io.kagami.it.support.Operator;
 import io.kagami.it.support.Reading;
 import io.kagami.protocol.JsonText;
+import io.kagami.log.OffsetTable;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -37,6 +39,21 @@ class FormatVersion10IT {
             Fill.one(source.bootstrap(), "running");
             Eventually.succeeds(SOON, () -> assertThat(Reading.values(kagami, "eu.running", "read_committed"))
                     .containsExactly("a", "b", "c", "served"));
+        }
+    }
+
+    /** The first start finds no resume points, and the second may find some. */
+    @Test
+    @FullTier
+    void aStandbyOpensAfterACrashOfThatReleaseAndOfThisOne() throws IOException {
+        try (KagamiProcess kagami = FormatFixtures.emptyNode("format-10-crashed")) {
+            FormatFixtures.unzip(10, "standby", kagami);
+            Files.delete(kagami.data().resolve(OffsetTable.CLEAN_MARK));
+            kagami.start();
+            assertContent(kagami);
+            kagami.kill9();
+            kagami.start();
+            assertContent(kagami);
         }
     }
 
