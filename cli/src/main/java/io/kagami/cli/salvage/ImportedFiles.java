@@ -112,7 +112,7 @@ public final class ImportedFiles {
         }
         SalvageName name = nameOf(entry);
         return ranges().stream()
-                .filter(range -> range.cause() != Cause.PURGED
+                .filter(range -> !range.cause().endsByItself()
                         && range.cause() != Cause.HANDOVER
                         && range.backup() == name.backup()
                         && range.topicId().equals(entry.topicId())

@@ -6,6 +6,7 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.kept.core.Inventory;
 import io.kagami.mirror.kept.core.Item;
+import io.kagami.mirror.kept.core.ListedId;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.loop.Stages;
@@ -50,6 +51,9 @@ final class AcceptCommand {
     private final boolean expired;
     private final Map<String, List<String>> idsByTopic = new TreeMap<>();
 
+    /** By the IDs of their items. */
+    private final Map<String, ListedId> listed = new HashMap<>();
+
     /** The topics as they were before the last survey. */
     private final Map<String, LocalTopic> before = new HashMap<>();
 
@@ -64,12 +68,12 @@ final class AcceptCommand {
         this.operation = operation;
         this.expired = operation.request().selection().permits().contains(Permit.EXPIRED);
         operation.request().selection().topics().forEach(topic -> idsByTopic.put(topic, new ArrayList<>()));
-        operation
-                .request()
-                .keptIds()
-                .forEach(id -> idsByTopic
-                        .computeIfAbsent(Item.topicOf(id), topic -> new ArrayList<>())
-                        .add(id));
+        operation.request().keptIds().stream().map(ListedId::parse).forEach(id -> {
+            listed.put(id.itemId(), id);
+            idsByTopic
+                    .computeIfAbsent(Item.topicOf(id.itemId()), topic -> new ArrayList<>())
+                    .add(id.itemId());
+        });
     }
 
     CompletableFuture<?> run() {
@@ -103,7 +107,7 @@ final class AcceptCommand {
         before.clear();
         mirror.cluster().topicsOf(mirror.name()).forEach(topic -> before.put(topic.name(), topic));
         return removals.survey().run().thenCompose(found -> {
-            Set<String> ids = Set.copyOf(operation.request().keptIds());
+            Set<String> ids = listed.keySet();
             Inventory inventory = found.inventory();
             Set<String> ready = inventory.items().stream()
                     .filter(item -> item.obstacle() == null)
@@ -144,6 +148,22 @@ final class AcceptCommand {
             throw new Halt(StatusCode.ACCEPT_BLOCKED.of("the expiry has been postponed"));
         }
         requireRunning();
+        return mirror.flow()
+                .each(
+                        items,
+                        1,
+                        item -> counts.held()
+                                .keepUncounted(
+                                        item,
+                                        before.get(topic),
+                                        listed.getOrDefault(item.id(), new ListedId(item.id(), List.of()))))
+                .thenCompose(kept -> remove(topic, ids, items, found)
+                        .thenApply(removed -> AcceptanceEntries.result(
+                                topic, items, kept.stream().reduce(0L, Long::sum))));
+    }
+
+    private CompletableFuture<?> remove(String topic, Set<String> ids, List<Item> items, Survey.Result found) {
+        requireRunning();
         CompletableFuture<?> steps = mirror.flow()
                 .on(AcceptanceEntries.write(
                         mirror.ledger(),
@@ -164,7 +184,7 @@ final class AcceptCommand {
                 return removals.remove(item, before.get(topic), found);
             });
         }
-        return steps.thenApply(removed -> AcceptanceEntries.result(topic, items));
+        return steps;
     }
 
     /** The confirmed parts of the ranges that have grown since. Their expiry has begun again, so only an operator accepts them. */

@@ -42,14 +42,22 @@ final class AcceptanceEntries {
                 .toList());
     }
 
-    static TopicResult result(String topic, List<Item> items) {
-        return TopicResults.plus(
+    /** @param uncounted the offsets that were kept, because the preview had not counted them */
+    static TopicResult result(String topic, List<Item> items, long uncounted) {
+        TopicResult accepted = TopicResults.plus(
                 TopicResults.ok(topic),
                 Rows.of(items).stream()
                         .map(row -> StatusCode.KEPT_ACCEPTED
                                 .of(summary(row, "Kagami"))
                                 .with("kind", row.cause()))
                         .toList());
+        return uncounted == 0
+                ? accepted
+                : TopicResults.plus(
+                        accepted,
+                        List.of(StatusCode.KEPT_REMAINS
+                                .of(KeptItem.Cause.UNCOUNTED, uncounted)
+                                .with("bound", "at most")));
     }
 
     private static String summary(KeptItem row, String who) {

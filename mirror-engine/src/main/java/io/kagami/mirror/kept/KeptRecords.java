@@ -10,6 +10,7 @@ import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.kept.core.Amount;
 import io.kagami.mirror.kept.core.Inventory;
 import io.kagami.mirror.kept.core.Item;
+import io.kagami.mirror.kept.core.ListedId;
 import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.operation.Operation;
 import io.kagami.mirror.operation.TopicSelection;
@@ -103,7 +104,7 @@ public final class KeptRecords {
                 predecessors,
                 replacements,
                 commands::isInUndo);
-        this.counts = new RecordCounts(mirror, source, leaders, logs);
+        this.counts = new RecordCounts(mirror, leaders, new HeldCleaning(mirror, source, leaders, logs));
         this.removals = new Removals(mirror, term, survey, commands);
         this.expiry = new ExpiryTimer(mirror);
     }
@@ -163,7 +164,7 @@ public final class KeptRecords {
         Predicate<Item> due =
                 mirror.saved().lacksSpace() ? expiry.scheduled(found.inventory()) : expiry.due(found.inventory());
         List<Item> items = found.inventory().items().stream()
-                .filter(item -> item.cause() == KeptItem.Cause.PURGED && due.test(item))
+                .filter(item -> item.cause().endsByItself() && due.test(item))
                 .toList();
         mirror.whenDone(
                 mirror.flow().each(items, ITEMS_PER_EXPIRY, item -> removals.remove(item, null, found)),
@@ -176,7 +177,7 @@ public final class KeptRecords {
 
     private void expire(Inventory inventory) {
         List<String> ids = inventory.items().stream()
-                .filter(item -> item.cause() != KeptItem.Cause.PURGED)
+                .filter(item -> !item.cause().endsByItself())
                 .filter(expiry.due(inventory))
                 .map(Item::id)
                 .limit(ITEMS_PER_EXPIRY)
@@ -227,13 +228,14 @@ public final class KeptRecords {
         TopicSelector selector = TopicSelection.selector(request.topics(), request.exclude());
         return expiry.loaded().thenCompose(loaded -> survey.run()).thenCompose(found -> {
             publish(found);
-            return counts.count(
+            return counts.list(
                             found.inventory().items().stream()
                                     .filter(item -> selector.matches(item.topic()))
                                     .toList(),
                             found)
                     .thenApply(items -> {
-                        items.forEach(item -> counted.put(item.id(), item.amount()));
+                        items.forEach(
+                                item -> counted.put(ListedId.parse(item.id()).itemId(), item.amount()));
                         return new ListKeptRecordsResponse(
                                 (short) 0, null, expiry.rows(found.inventory(), items), found.gaps(selector::matches));
                     });

@@ -6,33 +6,34 @@ import io.kagami.log.core.BatchWalker;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.kept.core.Amount;
 import io.kagami.mirror.kept.core.Item;
+import io.kagami.mirror.kept.core.ListedId;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.ports.SavedRanges.Located;
-import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.PartitionStatus;
-import io.kagami.mirror.sync.configs.AcceptancePreview;
-import io.kagami.mirror.sync.configs.core.DestinationConfigs;
-import io.kagami.mirror.sync.configs.core.RetentionRules;
-import io.kagami.mirror.sync.configs.core.SourcePolicy;
+import io.kagami.mirror.status.RemovalReach;
+import io.kagami.mirror.sync.configs.AcceptancePreview.Cleaning;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.RecordBatches;
 import io.kagami.protocol.status.KeptItem;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Stream;
+import java.util.function.BiFunction;
+import java.util.function.Function;
 
 /**
  * Replaces the bounds of a survey with counts, by reading the records. What is too large or too slow to read keeps its bound. Used on the mirror's loop
  * only.
  */
-record RecordCounts(MirrorContext mirror, SourceCluster source, PartitionLeaders leaders, LogItems logs) {
+record RecordCounts(MirrorContext mirror, PartitionLeaders leaders, HeldCleaning held) {
     private static final long TIMEOUT_MS = 10_000;
     private static final int ITEMS_IN_FLIGHT = 4;
     private static final long FILE_BYTES_MAX = 64 << 20;
@@ -42,10 +43,23 @@ record RecordCounts(MirrorContext mirror, SourceCluster source, PartitionLeaders
 
     private record Read(long offset, long records, boolean exact, boolean ended) {}
 
+    /** @param reaches by partition, what the count of a held config has covered */
+    private record Count(Amount amount, List<RemovalReach> reaches) {}
+
     /** It never fails. */
     CompletableFuture<List<Item>> count(List<Item> items, Survey.Result survey) {
+        return count(items, survey, (item, count) -> item.with(count.amount()));
+    }
+
+    /** As {@link #count}, with the {@link ListedId}s that an operator confirms. */
+    CompletableFuture<List<Item>> list(List<Item> items, Survey.Result survey) {
+        return count(items, survey, (item, count) -> item.with(count.amount()).listed(count.reaches()));
+    }
+
+    private CompletableFuture<List<Item>> count(
+            List<Item> items, Survey.Result survey, BiFunction<Item, Count, Item> result) {
         long deadlineMs = mirror.executor().elapsedMs() + TIMEOUT_MS;
-        Map<String, Amount> counted = new HashMap<>();
+        Map<String, Count> counted = new HashMap<>();
         CompletableFuture<List<Void>> all = mirror.flow()
                 .each(
                         items,
@@ -54,13 +68,24 @@ record RecordCounts(MirrorContext mirror, SourceCluster source, PartitionLeaders
                                 ? completedFuture(null)
                                 : Stages.accept(
                                         mirror.flow().on(count(item, survey)),
-                                        amount -> counted.put(item.id(), amount),
+                                        count -> counted.put(item.id(), count),
                                         failure -> {}));
         return mirror.flow()
                 .within(TIMEOUT_MS, all, List.of())
                 .thenApply(done -> items.stream()
-                        .map(item -> item.with(counted.getOrDefault(item.id(), bound(item, survey))))
+                        .map(item -> result.apply(item, counted.getOrDefault(item.id(), uncounted(item, survey))))
                         .toList());
+    }
+
+    /** The bound of a held config covers its whole logs. */
+    private Count uncounted(Item item, Survey.Result survey) {
+        List<RemovalReach> reaches = new ArrayList<>();
+        for (PartitionStatus part :
+                held.keepsUncounted(item) ? survey.statuses().of(item.topic()) : List.<PartitionStatus>of()) {
+            long end = part.log().map(Position::endOffset).orElse(0L);
+            reaches.add(part.id().partition() == reaches.size() ? new RemovalReach(end, end) : RemovalReach.NONE);
+        }
+        return new Count(bound(item, survey), reaches);
     }
 
     /** An accepted config can remove more than the source has deleted so far. */
@@ -70,47 +95,47 @@ record RecordCounts(MirrorContext mirror, SourceCluster source, PartitionLeaders
                 : item.amount();
     }
 
-    private CompletableFuture<Amount> count(Item item, Survey.Result survey) {
+    private CompletableFuture<Count> count(Item item, Survey.Result survey) {
+        Function<Amount, Count> plain = amount -> new Count(amount, List.of());
         if (Item.isSaved(item.id())) {
             return survey.saved().byId().get(item.id()) instanceof SavedItems.File file
-                    ? count(file.file(), item.amount())
-                    : completedFuture(item.amount());
+                    ? count(file.file(), item.amount()).thenApply(plain)
+                    : completedFuture(plain.apply(item.amount()));
         }
         LocalTopic topic = mirror.cluster().topic(item.topic()).orElse(null);
         List<PartitionStatus> parts = survey.statuses().of(item.topic());
         if (topic == null || item.amount().records() < 0) {
-            return completedFuture(bound(item, survey));
+            return completedFuture(uncounted(item, survey));
         }
         return switch (item.cause()) {
-            case CONFIG_HELD, RECORDS_HELD ->
-                new AcceptancePreview(mirror, source, leaders, logs.configs())
-                        .removals(topic)
-                        .thenApply(count -> LogItems.whole(parts).part(count.records(), count.exact()));
-            case HELD_AFTER_FAILOVER -> {
-                DestinationConfigs current = logs.destination(topic.name());
-                Map<String, String> values = RetentionRules.cleaningValues(current);
-                values.replaceAll(SourcePolicy.onAcceptance(current)::getOrDefault);
-                yield leaders.countRemovals(offsets(parts.stream(), 0), values)
-                        .thenApply(count -> item.amount().part(count.records(), count.exact()));
-            }
+            case CONFIG_HELD, RECORDS_HELD, HELD_AFTER_FAILOVER ->
+                held.of(item, topic).thenCompose(cleaning -> countHeld(item, cleaning, LogItems.whole(parts)));
             case RETENTION_GAP ->
-                countAll(item, parts.stream().filter(LogItems::isHalted).toList());
-            default -> countAll(item, parts);
+                countAll(item, parts.stream().filter(LogItems::isHalted).toList())
+                        .thenApply(plain);
+            default -> countAll(item, parts).thenApply(plain);
         };
+    }
+
+    /** The reach is read first, so that the count covers it. */
+    private CompletableFuture<Count> countHeld(Item item, Cleaning cleaning, Amount whole) {
+        return (held.keepsUncounted(item) ? held.reach(cleaning) : completedFuture(List.<RemovalReach>of()))
+                .thenCompose(reaches -> leaders.countRemovals(cleaning.sourceStarts(), cleaning.configs())
+                        .thenApply(count -> new Count(whole.part(count.records(), count.exact()), reaches)));
     }
 
     /** The count ends at an open transaction, so only the offsets bound a log that has one. */
     private CompletableFuture<Amount> countAll(Item item, List<PartitionStatus> parts) {
         return parts.stream().anyMatch(part -> part.openTransaction() >= 0)
                 ? completedFuture(item.amount())
-                : leaders.countRemovals(offsets(parts.stream(), Long.MAX_VALUE), NO_CLEANING)
+                : leaders.countRemovals(wholeLogs(parts), NO_CLEANING)
                         .thenApply(count -> new Amount(
                                 count.records(), count.exact(), item.amount().bytes()));
     }
 
-    private static Map<MirrorPartition, Long> offsets(Stream<PartitionStatus> parts, long offset) {
+    private static Map<MirrorPartition, Long> wholeLogs(List<PartitionStatus> parts) {
         Map<MirrorPartition, Long> offsets = new LinkedHashMap<>();
-        parts.forEach(part -> offsets.put(part.id(), offset));
+        parts.forEach(part -> offsets.put(part.id(), Long.MAX_VALUE));
         return offsets;
     }
 

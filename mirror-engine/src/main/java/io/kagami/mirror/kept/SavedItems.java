@@ -172,7 +172,7 @@ record SavedItems(LocalCluster cluster, SavedRanges saved, LossLedger ledger) {
         Set<Object> subjects = Stream.concat(
                         files.stream(),
                         saved.kept().stream()
-                                .filter(range -> range.cause() != Cause.PURGED
+                                .filter(range -> !range.cause().endsByItself()
                                         && !range.purpose().isOwned())
                                 .map(KeptRange::id))
                 .collect(Collectors.toSet());

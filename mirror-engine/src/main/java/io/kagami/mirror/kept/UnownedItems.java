@@ -69,7 +69,7 @@ public final class UnownedItems {
             done = done.thenCompose(previous -> files.remove(file));
         }
         return done.handle((removed, failure) -> failure == null
-                ? AcceptanceEntries.result(topic, items)
+                ? AcceptanceEntries.result(topic, items, 0)
                 : TopicResults.failed(topic, Causes.of(failure)));
     }
 }

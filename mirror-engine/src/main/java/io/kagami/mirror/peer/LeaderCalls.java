@@ -1,5 +1,6 @@
 package io.kagami.mirror.peer;
 
+import io.kagami.log.core.Removal.Extent;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.LogMatch;
@@ -9,6 +10,7 @@ import io.kagami.mirror.cut.core.CutHold;
 import io.kagami.mirror.cut.core.CutPlan;
 import io.kagami.mirror.cut.core.LogScan;
 import io.kagami.mirror.cut.core.PartitionCut;
+import io.kagami.mirror.ports.KeptRange;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorPartition;
@@ -16,6 +18,7 @@ import io.kagami.mirror.status.FencedOffset;
 import io.kagami.mirror.status.ForwardStatus;
 import io.kagami.mirror.status.LogStatus;
 import io.kagami.mirror.status.RemovalCount;
+import io.kagami.mirror.status.RemovalReach;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.status.StopReport;
 import io.kagami.mirror.status.TotalLag;
@@ -23,7 +26,6 @@ import io.kagami.mirror.status.TruncationPreview;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.ledger.Salvaged;
 import io.kagami.protocol.platform.Tasks;
-import io.kagami.protocol.status.KeptItem;
 import io.kagami.protocol.status.Notice;
 import java.util.HashSet;
 import java.util.List;
@@ -110,11 +112,15 @@ public interface LeaderCalls {
      */
     CompletionStage<RemovalCount> countRemovals(Map<MirrorPartition, Long> sourceStarts, Map<String, String> configs);
 
-    /** @param kept null if the log has no batch */
+    /** How far a {@link #countRemovals count} with these arguments would reach. Requires format version 11. */
+    CompletionStage<Map<MirrorPartition, RemovalReach>> reachOfRemovals(
+            Map<MirrorPartition, Long> sourceStarts, Map<String, String> configs);
+
+    /** @param kept null if those offsets have no batch */
     record KeptLog(int partition, long endOffset, int leaderEpoch, Salvaged kept) {}
 
-    /** Puts all records of the logs into kept ranges. Requires format version 11. */
-    CompletionStage<List<KeptLog>> keepLogs(List<MirrorPartition> partitions, KeptItem.Cause cause);
+    /** Puts what the logs have of these offsets into kept ranges. Requires format version 11. */
+    CompletionStage<List<KeptLog>> keepLogs(Map<MirrorPartition, Extent> offsets, KeptRange.Purpose purpose);
 
     /** Deletes the records below these offsets, which an operator has accepted. */
     CompletionStage<Void> deleteAccepted(Map<MirrorPartition, Long> endOffsets);

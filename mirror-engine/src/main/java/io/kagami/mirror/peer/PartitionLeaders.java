@@ -2,6 +2,7 @@ package io.kagami.mirror.peer;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.kagami.log.core.Removal.Extent;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Feature;
@@ -15,6 +16,7 @@ import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Moment;
 import io.kagami.mirror.peer.LeaderCalls.Commit;
 import io.kagami.mirror.peer.LeaderCalls.CommitResult;
+import io.kagami.mirror.ports.KeptRange;
 import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
@@ -24,13 +26,13 @@ import io.kagami.mirror.status.ForwardStatus;
 import io.kagami.mirror.status.LogStatus;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.RemovalCount;
+import io.kagami.mirror.status.RemovalReach;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.status.StopReport;
 import io.kagami.mirror.status.TotalLag;
 import io.kagami.mirror.status.TruncationPreview;
 import io.kagami.protocol.client.admin.Batches;
 import io.kagami.protocol.platform.Tasks;
-import io.kagami.protocol.status.KeptItem;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -441,16 +443,38 @@ public final class PartitionLeaders {
             Map<MirrorPartition, Long> sourceStarts, Map<String, String> configs) {
         return inspect(
                         List.copyOf(sourceStarts.keySet()),
-                        (peer, led) -> peer.countRemovals(
-                                led.stream().collect(Collectors.toMap(id -> id, sourceStarts::get)), configs))
+                        (peer, led) -> peer.countRemovals(only(led, sourceStarts), configs))
                 .thenCompose(PartitionLeaders::values)
                 .thenApply(counts -> counts.stream().reduce(RemovalCount.NONE, RemovalCount::plus));
     }
 
+    /** See {@link LeaderCalls#reachOfRemovals}. The result is ordered like the partitions. Fails if a leader does. */
+    public CompletableFuture<List<RemovalReach>> reachOfRemovals(
+            Map<MirrorPartition, Long> sourceStarts, Map<String, String> configs) {
+        return inspect(
+                        List.copyOf(sourceStarts.keySet()),
+                        (peer, led) -> peer.reachOfRemovals(only(led, sourceStarts), configs))
+                .thenCompose(PartitionLeaders::values)
+                .thenApply(responses -> {
+                    Map<MirrorPartition, RemovalReach> all = new HashMap<>();
+                    responses.forEach(all::putAll);
+                    return sourceStarts.keySet().stream().map(all::get).toList();
+                });
+    }
+
+    private static <T> Map<MirrorPartition, T> only(List<MirrorPartition> partitions, Map<MirrorPartition, T> all) {
+        Map<MirrorPartition, T> part = new LinkedHashMap<>();
+        partitions.forEach(id -> part.put(id, all.get(id)));
+        return part;
+    }
+
     /** See {@link LeaderCalls#keepLogs}. The result is ordered by partition. Fails if a leader does. */
     public CompletableFuture<List<LeaderCalls.KeptLog>> keepLogs(
-            List<MirrorPartition> partitions, KeptItem.Cause cause) {
-        return call(partitions, WORK_TIMEOUT_MS, (peer, led) -> peer.keepLogs(led, cause))
+            Map<MirrorPartition, Extent> offsets, KeptRange.Purpose purpose) {
+        return call(
+                        List.copyOf(offsets.keySet()),
+                        WORK_TIMEOUT_MS,
+                        (peer, led) -> peer.keepLogs(only(led, offsets), purpose))
                 .thenCompose(PartitionLeaders::values)
                 .thenApply(responses -> responses.stream()
                         .flatMap(List::stream)
@@ -463,9 +487,8 @@ public final class PartitionLeaders {
         return call(
                         List.copyOf(endOffsets.keySet()),
                         WORK_TIMEOUT_MS,
-                        (peer, led) -> peer.deleteAccepted(
-                                        led.stream().collect(Collectors.toMap(id -> id, endOffsets::get)))
-                                .thenApply(done -> true))
+                        (peer, led) ->
+                                peer.deleteAccepted(only(led, endOffsets)).thenApply(done -> true))
                 .thenCompose(PartitionLeaders::values);
     }
 

@@ -59,6 +59,8 @@ public record KeptItem(
         UNRECORDED("saved without a ledger entry"),
         /** They were not copied back, and the source may have lost them. */
         HANDOVER("handed over, and not mirrored back"),
+        /** Offsets in which an accepted config removes more than its preview has counted. */
+        UNCOUNTED("saved before a config was accepted"),
         UNKNOWN("kept by a later release", "removes the records");
 
         private final String text;
@@ -80,6 +82,11 @@ public record KeptItem(
         /** Whether an undo can put such records back below the log's start. */
         public boolean isPurge() {
             return this == UNREAD_DELETED || this == PURGED || this == BEFORE_GAP;
+        }
+
+        /** Whether such a range needs no decision: it has no ledger entry, and ends after its lifetime, or on a full disk. */
+        public boolean endsByItself() {
+            return this == PURGED || this == UNCOUNTED;
         }
 
         /** Whether such records can be in the topic's log. */

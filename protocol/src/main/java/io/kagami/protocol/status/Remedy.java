@@ -41,7 +41,7 @@ public enum Remedy {
                     "loses all old records and group offsets"),
             "failover NAME --topics TOPICS"),
     DECIDE_ON_PREDECESSOR(
-            "If that was a mistake, " + UndoAdvice.FOR_TOPICS.offer(),
+            "If that was a mistake, " + UndoAdvice.FOR_PREDECESSOR.offer(),
             new Destructive(
                     "If it was intended, run `kagami mirrors accept NAME --topics TOPICS`", "deletes the old topic"),
             "kept NAME --topics TOPICS"),
@@ -418,6 +418,8 @@ public enum Remedy {
     LEND_RIGHTS(
             "Add --source-config with the client file of a principal that has these rights, or grant them to the one in use"),
     UNDO_AGAIN("Fix the cause. Then repeat the undo without --to, which continues where it has ended"),
+    AWAIT_UNDO(
+            "Keep the applications stopped. A running undo starts over by itself; repeat one that has ended, without --to"),
     SELECT_SHARING_TOPICS("Add them to --topics, or add --force if their transactions may become partial"),
     RECOVER_POINT("If you have a backup, return the topic from it as in docs/operate/backup.md"),
     FAIL_BACK("To return it to Kafka, see docs/mirror/failback.md"),

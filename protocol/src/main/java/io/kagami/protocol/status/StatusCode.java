@@ -451,6 +451,7 @@ public enum StatusCode {
             Remedy.SET_CONFIGS),
     KEPT_RECORDS(DIFFERS, "{why} (kept records: {records}); an accept {effect}"),
     KEPT_ACCEPTED(DIFFERS, "accepted: {why}"),
+    KEPT_REMAINS(DIFFERS, "records that stay kept as {kind}: <{bound} >{records}", Remedy.REVIEW_KEPT),
     KEPT_INCOMPLETE(DIFFERS, "the list of kept records may be incomplete, because {reason}"),
     KEPT_CHANGED(
             DIFFERS,
@@ -1188,6 +1189,7 @@ public enum StatusCode {
             DIFFERS,
             "the undo has not finished, so keep the topic's applications stopped<: {reason}>",
             Remedy.UNDO_AGAIN),
+    UNDO_WRITE_FAILED(DIFFERS, "the undo could not write the topic, because {reason}", Remedy.AWAIT_UNDO),
     UNDO_NOT_BEGUN(DIFFERS, "nothing was changed, because {reason}"),
     UNDO_STEP(DIFFERS, "step {number} of {steps}: {step}< ({detail})><; the applications of {finished} can start>"),
     UNDO_APPLICATIONS(

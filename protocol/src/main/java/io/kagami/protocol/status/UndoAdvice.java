@@ -7,6 +7,9 @@ import java.util.stream.Stream;
 enum UndoAdvice {
     FOR_TOPICS("run `kagami mirrors undo NAME --topics TOPICS`", UndoAdvice.REFILL),
     FOR_TOPIC("run `kagami mirrors undo {mirror} --topics {topic}`", UndoAdvice.REFILL),
+    FOR_PREDECESSOR(
+            "`kagami mirrors undo NAME --topics TOPICS` returns the old topic",
+            "write its records to a topic with the salvage produce command; `kagami mirrors kept NAME` shows their IDs"),
     FOR_CONFIG(
             "`kagami mirrors undo {mirror} --topics {topic}` reverses it", "the source reverts it and lacks no record");
 

@@ -212,7 +212,7 @@ record RangeWriter(
     private static boolean standsFor(KeptRange range, Cause cause) {
         return range.cause() == cause
                 || (cause == Cause.PURGED && range.cause().isPurge())
-                || (cause == Cause.UNRECORDED && range.cause() != Cause.PURGED);
+                || (cause == Cause.UNRECORDED && !range.cause().endsByItself());
     }
 
     private boolean mayGrow(KeptRange range, boolean large) {

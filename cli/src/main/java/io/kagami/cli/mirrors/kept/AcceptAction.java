@@ -87,13 +87,14 @@ public final class AcceptAction extends MirrorAction {
             Confirmation.ask(screen, consequence(list), onCluster("Delete these records"));
         }
         MirrorResponse response = send(list);
-        int exitCode = MirrorResult.ofTopics(this, mirror == null ? "(none)" : mirror, false)
+        return MirrorResult.ofTopics(this, mirror == null ? "(none)" : mirror, false)
                 .print(response, Change.ACCEPT.verb());
-        return list.gaps().isEmpty() ? exitCode : ExitCode.FAILED;
     }
 
     private int printUnchanged(KeptList list) {
-        boolean ok = list.gaps().isEmpty() && list.items().stream().allMatch(item -> item.obstacle() == null);
+        // An accept acts on what is listed, so an incomplete list fails only if it has nothing.
+        boolean ok = (list.gaps().isEmpty() || !list.items().isEmpty())
+                && list.items().stream().allMatch(item -> item.obstacle() == null);
         if (json) {
             Map<String, Object> map = list.json();
             map.put("ok", ok);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.MirrorMessages.ListKeptRecordsResponse;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.ledger.LedgerEntry;
@@ -17,10 +18,12 @@ import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.source.Target;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.LongStream;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Each kind of kept item is listed with its records, and one accept ends it. */
@@ -390,6 +393,114 @@ class AcceptTest extends KeptScenarios {
             assertThat(world.ledger())
                     .filteredOn(entry -> entry.kind() == LedgerEntry.Kind.ACCEPTED)
                     .hasSize(1);
+        });
+    }
+
+    private static List<StatusCode> codes(MirrorResponse response) {
+        return TargetWorld.codes(ok(response));
+    }
+
+    /** The offsets that can be read in the ranges of the topic. */
+    private List<Long> keptOffsets(String topic) {
+        KeptReader reader = new KeptReader(world.operator);
+        return reader.rangesOf(topic).stream()
+                .flatMap(range -> reader.read(range).stream())
+                .map(record -> record.offset())
+                .toList();
+    }
+
+    private static List<Long> offsets(long from, long to) {
+        return LongStream.range(from, to).boxed().toList();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"retention.ms, 1000, 10", "cleanup.policy, compact, 0"})
+    void whatAnAcceptedConfigRemovesBeyondItsPreviewStaysKept(String key, String value, long firstKept) {
+        simulate(1, () -> {
+            hold("t1", key, value);
+            ListKeptRecordsResponse preview = world.operator.kept("t1");
+            append("t1", 5);
+            world.run(5_000);
+            // The next coordinator knows nothing of the preview.
+            world.crash(false);
+            world.run(10_000);
+
+            assertThat(codes(world.operator.accept("t1", preview)))
+                    .containsExactly(StatusCode.KEPT_ACCEPTED, StatusCode.KEPT_REMAINS);
+
+            assertThat(world.topic("t1").configs()).containsEntry(key, value);
+            assertThat(assertKept("t1", Cause.UNCOUNTED, 15 - firstKept).expiry())
+                    .isEqualTo(KeptItem.Expiry.SCHEDULED);
+            assertThat(keptOffsets("t1")).isEqualTo(offsets(firstKept, 15));
+            acceptAll();
+        });
+    }
+
+    @Test
+    void whatTheSourceDeletesAfterThePreviewOfAConfigStaysKept() {
+        simulate(1, () -> {
+            hold("t1", "retention.ms", "60000");
+            ListKeptRecordsResponse preview = world.operator.kept("t1");
+            assertKept("t1", Cause.CONFIG_HELD, 0);
+            world.run(60_000);
+            onSource("t1").trim(4);
+
+            ok(world.operator.accept("t1", preview));
+
+            world.awaitEqual();
+            assertThat(keptOffsets("t1")).isEqualTo(offsets(0, 10));
+        });
+    }
+
+    @Test
+    void aBusyTopicGetsNoRangeForRecordsThatTheSourceStillHas() {
+        simulate(1, () -> {
+            hold("t1", "retention.ms", "60000");
+            ListKeptRecordsResponse preview = world.operator.kept("t1");
+            world.run(60_000);
+            append("t1", 5);
+            world.awaitEqual();
+
+            assertThat(codes(world.operator.accept("t1", preview))).containsExactly(StatusCode.KEPT_ACCEPTED);
+            assertThat(kept()).isEmpty();
+        });
+    }
+
+    @Test
+    void whatClientsWriteAfterThePreviewOfAFailedOverTopicStaysKept() {
+        simulate(1, () -> {
+            hold("t1", "cleanup.policy", "compact");
+            ok(world.operator.stop("t1"));
+            ListKeptRecordsResponse preview = world.operator.kept("t1");
+            world.applications.produce("t1", 0);
+
+            assertThat(codes(world.operator.accept("t1", preview))).contains(StatusCode.KEPT_REMAINS);
+            assertThat(keptOffsets("t1"))
+                    .containsAll(offsets(0, 10))
+                    .contains(world.log("t1", 0).end() - 1);
+        });
+    }
+
+    @Test
+    void anAcceptSucceedsAlthoughItsListWasIncomplete() {
+        simulate(3, () -> {
+            deleteUnread("t1", 4);
+            world.failOver("t1", 0);
+            world.run(10_000);
+            assertThat(world.operator.kept("t1").gaps()).isNotEmpty();
+
+            for (String option : List.of("--dry-run", "--yes")) {
+                assertThat(world.operator
+                                .cli("mirrors", "accept", "m", "--topics", "t1", option)
+                                .exitCode())
+                        .isZero();
+            }
+            assertThat(world.world.kept().ranges()).isEmpty();
+            assertThat(world.operator
+                            .cli("mirrors", "accept", "m", "--topics", "t1", "--yes")
+                            .exitCode())
+                    .as("nothing was accepted, and the silent node may have something")
+                    .isOne();
         });
     }
 }

@@ -7,6 +7,7 @@ import io.kagami.log.LogView;
 import io.kagami.log.NotLocalException;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
 import io.kagami.mirror.status.RemovalCount;
+import io.kagami.mirror.status.RemovalReach;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.CommitFilter;
 import io.kagami.protocol.records.RecordBatches;
@@ -43,9 +44,7 @@ public final class RemovalCounter {
     /** @param sourceStart the log start offset that the log would follow */
     public RemovalCount count(LeaderLog log, long sourceStart) {
         LogView view = log.view();
-        long startOffset = Math.min(
-                log.lastStableOffset(),
-                Math.max(sourceStart, hasPolicy("delete") ? Math.max(bySize(view), byTime(view)) : 0));
+        long startOffset = reach(log, sourceStart).startOffset();
         long lagMs = number("min.compaction.lag.ms");
         long compactedEnd = !hasPolicy("compact") ? 0 : lagMs == 0 ? view.endOffset() : youngerThan(view, lagMs);
         Scan scan = new Scan(view, startOffset, Math.max(startOffset, Math.min(compactedEnd, log.lastStableOffset())));
@@ -56,6 +55,13 @@ public final class RemovalCounter {
         // Each unread record can remove itself and, as a tombstone, one that was read.
         long survivors = Math.max(0, scan.liveKeys.size() - unread);
         return new RemovalCount(scan.records + unread - survivors, unread == 0 && !scan.overflowed);
+    }
+
+    /** It reads only indexes. See {@link #count} for the argument. */
+    public RemovalReach reach(LeaderLog log, long sourceStart) {
+        long endOffset = log.lastStableOffset();
+        long retained = hasPolicy("delete") ? Math.max(bySize(log.view()), byTime(log.view())) : 0;
+        return new RemovalReach(Math.min(endOffset, Math.max(sourceStart, retained)), endOffset);
     }
 
     /** The offset below which retention certainly keeps nothing with these configs. Without any, it is the log start offset. */

@@ -1,5 +1,6 @@
 package io.kagami.mirror.kept.core;
 
+import io.kagami.mirror.status.RemovalReach;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.KeptId;
 import io.kagami.protocol.status.KeptItem;
@@ -112,6 +113,21 @@ public record Item(
 
     public Item with(Amount counted) {
         return new Item(id, topic, topicId, cause, counted, undoable, mayExpire, lifetimeMs, detail, obstacle);
+    }
+
+    /** As an operator gets it; see {@link ListedId}. */
+    public Item listed(List<RemovalReach> reaches) {
+        return new Item(
+                new ListedId(id, reaches).toString(),
+                topic,
+                topicId,
+                cause,
+                amount,
+                undoable,
+                mayExpire,
+                lifetimeMs,
+                detail,
+                obstacle);
     }
 
     /** Applies the state of the item's topic. It can only take abilities away, and the first obstacle stays. */

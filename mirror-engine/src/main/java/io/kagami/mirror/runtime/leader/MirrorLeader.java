@@ -39,6 +39,7 @@ import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalCluster.TopicDelta;
 import io.kagami.mirror.ports.LocalPartitions;
+import io.kagami.mirror.ports.LocalPushes;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.BatchProbe;
 import io.kagami.mirror.source.SourceCluster;
@@ -48,12 +49,12 @@ import io.kagami.mirror.status.ForwardStatus;
 import io.kagami.mirror.status.LogStatus;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.RemovalCount;
+import io.kagami.mirror.status.RemovalReach;
 import io.kagami.mirror.status.RetentionCheck;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.status.StopReport;
 import io.kagami.mirror.status.TruncationPreview;
 import io.kagami.protocol.platform.Tasks;
-import io.kagami.protocol.status.KeptItem;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -67,6 +68,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
@@ -428,32 +430,55 @@ public final class MirrorLeader implements LeaderCalls {
     public CompletionStage<RemovalCount> countRemovals(
             Map<MirrorPartition, Long> sourceStarts, Map<String, String> configs) {
         RemovalCounter counter = new RemovalCounter(configs, mirror.executor().nowMs());
-        boolean local = sourceStarts.keySet().stream()
+        return readLogs(sourceStarts, counter::count)
+                .thenApply(counts -> counts.values().stream().reduce(RemovalCount.NONE, RemovalCount::plus));
+    }
+
+    @Override
+    public CompletionStage<Map<MirrorPartition, RemovalReach>> reachOfRemovals(
+            Map<MirrorPartition, Long> sourceStarts, Map<String, String> configs) {
+        return readLogs(
+                sourceStarts, new RemovalCounter(configs, mirror.executor().nowMs())::reach);
+    }
+
+    /** Reads one log after the other on a reader thread. */
+    private <T> CompletableFuture<Map<MirrorPartition, T>> readLogs(
+            Map<MirrorPartition, Long> offsets, BiFunction<LocalPushes.LeaderLog, Long, T> read) {
+        boolean local = offsets.keySet().stream()
                 .flatMap(id -> mirror.local().log(id).stream())
                 .allMatch(log -> log.view().isLocalFrom(0));
         return CompletableFuture.supplyAsync(
-                () -> sourceStarts.entrySet().stream()
-                        .map(each -> counter.count(
-                                mirror.local()
-                                        .log(each.getKey())
-                                        .orElseThrow(() -> new Refused(
-                                                Errors.NOT_LEADER_OR_FOLLOWER.code(),
-                                                "the log of " + each.getKey() + " is not open")),
-                                each.getValue()))
-                        .reduce(RemovalCount.NONE, RemovalCount::plus),
+                () -> {
+                    Map<MirrorPartition, T> results = new LinkedHashMap<>();
+                    offsets.forEach((id, offset) -> results.put(
+                            id,
+                            read.apply(
+                                    mirror.local()
+                                            .log(id)
+                                            .orElseThrow(() -> new Refused(
+                                                    Errors.NOT_LEADER_OR_FOLLOWER.code(),
+                                                    "the log of " + id + " is not open")),
+                                    offset)));
+                    return results;
+                },
                 local ? mirror.pushes().readers() : mirror.pushes().bucketReaders());
     }
 
     @Override
-    public CompletionStage<List<KeptLog>> keepLogs(List<MirrorPartition> partitions, KeptItem.Cause cause) {
-        return mirror.flow().each(partitions, KEPT_LOGS_AT_ONCE, id -> {
+    public CompletionStage<List<KeptLog>> keepLogs(
+            Map<MirrorPartition, Removal.Extent> offsets, KeptRange.Purpose purpose) {
+        return mirror.flow().each(offsets.keySet(), KEPT_LOGS_AT_ONCE, id -> {
             LocalPartitions.Position log = mirror.local()
                     .position(id)
                     .orElseThrow(() -> new LocalCluster.Refused(
                             Errors.NOT_LEADER_OR_FOLLOWER.code(),
                             "the log of " + id + " is offline, or its leader is changing"));
             return mirror.local()
-                    .salvage(id, KeptRange.Purpose.of(cause), log.startOffset(), log.endOffset())
+                    .salvage(
+                            id,
+                            purpose,
+                            Math.max(offsets.get(id).startOffset(), log.startOffset()),
+                            Math.min(offsets.get(id).endOffset(), log.endOffset()))
                     .thenApply(
                             kept -> new KeptLog(id.partition(), log.endOffset(), log.leaderEpoch(), kept.orElse(null)));
         });

@@ -37,15 +37,22 @@ public record AcceptancePreview(MirrorContext mirror, SourceCluster source, Part
         Map<String, Notice> counted = new HashMap<>();
         Notice late =
                 StatusCode.ACCEPT_NOT_COUNTED.of("the count took too long; check the source, or select fewer topics");
-        CompletableFuture<List<Void>> all = sync.sourceConfigs().read(topics).thenCompose(found -> mirror.flow()
-                .each(topics.stream().filter(this::isHeld).toList(), TOPICS_IN_FLIGHT, name -> mirror.cluster()
-                        .topic(name)
-                        .filter(topic -> mirror.executor().elapsedMs() < deadlineMs)
-                        .map(topic -> count(topic).thenAccept(notice -> counted.put(name, notice)))
-                        .orElseGet(() -> completedFuture(null))));
-        return mirror.flow().within(TIMEOUT_MS, all, List.of()).thenApply(done -> topics.stream()
-                .filter(this::isHeld)
-                .collect(Collectors.toMap(topic -> topic, topic -> counted.getOrDefault(topic, late))));
+        CompletableFuture<List<Void>> all = sync.sourceConfigs()
+                .read(topics)
+                .thenCompose(found -> mirror.flow()
+                        .each(
+                                topics.stream().filter(this::isHeld).toList(),
+                                TOPICS_IN_FLIGHT,
+                                name -> mirror.cluster()
+                                        .topic(name)
+                                        .filter(topic -> mirror.executor().elapsedMs() < deadlineMs)
+                                        .map(topic -> count(topic).thenAccept(notice -> counted.put(name, notice)))
+                                        .orElseGet(() -> completedFuture(null))));
+        return mirror.flow()
+                .within(TIMEOUT_MS, all, List.of())
+                .thenApply(done -> topics.stream()
+                        .filter(this::isHeld)
+                        .collect(Collectors.toMap(topic -> topic, topic -> counted.getOrDefault(topic, late))));
     }
 
     private boolean isHeld(String topic) {
@@ -63,8 +70,20 @@ public record AcceptancePreview(MirrorContext mirror, SourceCluster source, Part
                 failure -> StatusCode.ACCEPT_NOT_COUNTED.of(Texts.reason(failure)));
     }
 
-    /** Counts by the last read of the source's configs. It fails if the source or a leader does. */
-    public CompletableFuture<RemovalCount> removals(LocalTopic topic) {
+    private CompletableFuture<RemovalCount> removals(LocalTopic topic) {
+        return cleaning(topic)
+                .thenCompose(cleaning -> leaders.countRemovals(cleaning.sourceStarts(), cleaning.configs()));
+    }
+
+    /**
+     * What removes a topic's records once its hold has ended.
+     *
+     * @param sourceStarts in the order of the partitions, the log start offsets that it would follow
+     */
+    public record Cleaning(Map<MirrorPartition, Long> sourceStarts, Map<String, String> configs) {}
+
+    /** By the last read of the source's configs. It fails if the source does. */
+    public CompletableFuture<Cleaning> cleaning(LocalTopic topic) {
         DestinationConfigs current =
                 mirror.destinationConfigs(mirror.cluster().configs().overrides(topic.name()));
         DestinationConfigs accepted = sync.sourceConfigs()
@@ -87,7 +106,7 @@ public record AcceptancePreview(MirrorContext mirror, SourceCluster source, Part
                         id,
                         RetentionRules.hasOwnRetention(accepted) || start.offset() <= copyStart ? 0 : start.offset());
             }
-            return leaders.countRemovals(followed, RetentionRules.cleaningValues(accepted));
+            return completedFuture(new Cleaning(followed, RetentionRules.cleaningValues(accepted)));
         });
     }
 }

@@ -2,6 +2,7 @@ package io.kagami.mirror.undo.coordinator;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.kagami.log.core.Removal.Extent;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.copy.start.Recreations;
@@ -12,9 +13,11 @@ import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.peer.LeaderCalls.KeptLog;
 import io.kagami.mirror.peer.PartitionLeaders;
+import io.kagami.mirror.ports.KeptRange;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups.Standing;
+import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.sync.offsets.core.GroupPosition;
@@ -27,6 +30,7 @@ import io.kagami.protocol.status.KeptItem.Cause;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -241,7 +245,9 @@ public final class TopicReplacements implements Recreations {
     }
 
     private CompletableFuture<List<KeptLog>> keep(LocalTopic topic, Cause cause) {
-        return flow.retry(RETRY_MS, () -> leaders.keepLogs(mirror.partitionsOf(topic), cause));
+        Map<MirrorPartition, Extent> whole = new LinkedHashMap<>();
+        mirror.partitionsOf(topic).forEach(id -> whole.put(id, new Extent(0, Long.MAX_VALUE)));
+        return flow.retry(RETRY_MS, () -> leaders.keepLogs(whole, KeptRange.Purpose.of(cause)));
     }
 
     /** A group must not skip input whose output was lost with the topic, so it gets its covered offset. */
