@@ -21,6 +21,7 @@ import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.Violation;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -459,5 +460,28 @@ class PushTest {
         AtomicInteger seen = new AtomicInteger();
         world.target.faults = request ->
                 request.apiKey() == api.id && seen.incrementAndGet() == number ? fault.get() : WriteFault.NONE;
+    }
+
+    @Test
+    void aDisplacedBatchIsNotAmongTheTargetsOwnRecords() {
+        simulate(world -> {
+            writeBetweenBatches(world);
+            SourceLog log = world.log(0);
+            long producerId = log.history.lastEntry().getValue().decode().producerId();
+            long foreign = Long.parseLong(world.status(0).error().values().get("offset"));
+            List<Long> own = new ArrayList<>();
+            log.history.tailMap(foreign).values().stream()
+                    .map(SourceLog.Batch::decode)
+                    .filter(batch -> batch.producerId() != producerId)
+                    .forEach(batch -> batch.forEach(record -> own.add(record.offset())));
+            assertThat(own)
+                    .as("pushed batches follow the foreign write")
+                    .isNotEmpty()
+                    .doesNotContain(log.end - 1);
+
+            ok(world.operator.push(TOPIC, Permit.RECREATE));
+
+            assertThat(world.salvaged(0).keySet()).containsExactlyElementsOf(own);
+        });
     }
 }

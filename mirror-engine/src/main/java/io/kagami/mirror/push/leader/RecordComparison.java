@@ -25,6 +25,9 @@ final class RecordComparison {
     /** Bounds the keys that are looked up at once. */
     private static final int SUSPECTS_MAX = 100_000;
 
+    /** How far above its place on the target a pushed record is looked for. It lands too low if the target has lost markers. */
+    private static final int DISPLACEMENT_MAX = 10_000;
+
     /**
      * Which differences compaction explains.
      *
@@ -153,6 +156,7 @@ final class RecordComparison {
         }
         resolveStrays();
         resolveSuspects();
+        resolveDisplaced(target);
         return new Result(
                 end,
                 target.all().stream()
@@ -162,6 +166,51 @@ final class RecordComparison {
                 equal,
                 equalEnd,
                 difference);
+    }
+
+    /**
+     * A pushed batch that has landed at another offset is no loss, and an operator who produces the target's tail must not get it again. Its producer ID
+     * does not prove that, because this cluster may have lost records after it has pushed them. So it must have them, in their order.
+     */
+    private void resolveDisplaced(Batches target) {
+        List<BatchView> pushed = onlyOnTarget().stream()
+                .filter(batch -> batch.producerId() == rules.producerId())
+                .toList();
+        if (pushed.isEmpty()) {
+            return;
+        }
+        LogCursor ours = new LogCursor(
+                decompression,
+                local.reads(),
+                Math.max(
+                        localStart(),
+                        Math.min(
+                                rules.known().confirmedOffset(),
+                                pushed.getFirst().baseOffset())),
+                Math.min(local.lastStableOffset(), pushed.getLast().lastOffset() + DISPLACEMENT_MAX));
+        for (BatchView batch : pushed) {
+            if (!skipThrough(
+                    ours, new LogCursor(decompression, offset -> target, batch.baseOffset(), batch.lastOffset() + 1))) {
+                return;
+            }
+            onlyOnTarget.remove(batch);
+        }
+    }
+
+    /** Advances this cluster's cursor behind each of the other's records. Returns false if one is missing. */
+    private static boolean skipThrough(LogCursor ours, LogCursor theirs) {
+        for (; theirs.offset() < Long.MAX_VALUE; theirs.next()) {
+            if (theirs.isRecord() && !FillerRecords.isFiller(theirs.record())) {
+                while (ours.offset() < Long.MAX_VALUE && !ours.hasRecord(theirs)) {
+                    ours.next();
+                }
+                if (ours.offset() == Long.MAX_VALUE) {
+                    return false;
+                }
+                ours.next();
+            }
+        }
+        return true;
     }
 
     /** The target's batches with records that would be lost with its topic. */
