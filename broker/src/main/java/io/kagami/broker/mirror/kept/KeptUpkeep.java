@@ -55,6 +55,9 @@ final class KeptUpkeep {
     /** Counting reads whole logs, which must not displace the clients' reads. */
     private final Semaphore counting = new Semaphore(1);
 
+    /** By range, the first offset from which this node has last measured its size. Without its accepted part, a range has only an estimate. */
+    private final Map<String, Long> measuredFrom = new ConcurrentHashMap<>();
+
     private Map<String, Seen> seen = Map.of();
     private volatile long round;
 
@@ -91,6 +94,7 @@ final class KeptUpkeep {
             }
         }
         seen = next;
+        measuredFrom.keySet().retainAll(next.keySet());
     }
 
     private void onTended(KeptRange range, Throwable failure) {
@@ -151,12 +155,16 @@ final class KeptUpkeep {
                     .propose(new ReplicationChange.PartitionsReassigned(List.of(
                             new ReplicationChange.Reassignment(new PartitionId(log.topicId(), 0), replicas.get()))));
         }
-        boolean due =
-                !range.isCounted() && range.logFromOffset() <= range.tally().countedOffset();
+        boolean estimated = range.shortened()
+                && !range.purpose().isOwned()
+                && measuredFrom.getOrDefault(range.name(), -1L) != range.fromOffset();
+        boolean due = estimated
+                || (!range.isCounted() && range.logFromOffset() <= range.tally().countedOffset());
         if (due && (stillRounds > 0 || !range.purpose().isOwned()) && counting.tryAcquire()) {
             return Flow.attempt(() -> leader.count(log, range, COUNTED_BYTES_MAX))
                     .whenComplete((tally, failure) -> counting.release())
-                    .thenCompose(tally -> replace(range, Optional.of(range.upTo(range.toOffset(), tally))));
+                    .thenCompose(tally -> replace(range, Optional.of(range.upTo(range.toOffset(), tally))))
+                    .thenRun(() -> measuredFrom.put(range.name(), range.fromOffset()));
         }
         return completedFuture(null);
     }

@@ -47,15 +47,33 @@ final class RangeCount {
         return new Tally(
                 offset,
                 records,
-                NotLocalException.await(() -> view.sizeFrom(first))
+                NotLocalException.await(() -> view.sizeFrom(first) - view.sizeFrom(endOfLastBatch(first)))
                         + range.pinned().map(PinnedRange::sizeInBytes).orElse(0L));
+    }
+
+    /** The log goes on to the markers of the range's transactions, with whatever lies between. */
+    private long endOfLastBatch(long first) {
+        if (range.toOffset() <= first || range.toOffset() >= view.endOffset()) {
+            return Math.max(first, range.toOffset());
+        }
+        try (LogReader.Chunk chunk = chunkAt(range.toOffset() - 1)) {
+            return chunk.isEmpty()
+                    ? range.toOffset()
+                    : RecordBatches.of(chunk.bytes()).getLast().lastOffset() + 1;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private LogReader.Chunk chunkAt(long first) throws IOException {
+        return new LogReader(view, LogReader.Check.ALL, READ_BYTES)
+                .read(first, range.toOffset())
+                .orThrow();
     }
 
     private int read() {
         long first = Math.min(view.endOffset(), Math.max(offset, view.startOffset()));
-        try (LogReader.Chunk chunk = new LogReader(view, LogReader.Check.ALL, READ_BYTES)
-                .read(first, range.toOffset())
-                .orThrow()) {
+        try (LogReader.Chunk chunk = chunkAt(first)) {
             if (chunk.isEmpty()) {
                 offset = range.toOffset();
                 return 0;
