@@ -313,6 +313,17 @@ public sealed class MirrorContext permits LeaderContext {
                 .isPresent();
     }
 
+    /** Says that the topic has replaced one that is still kept. No undo returns that one after a failover. */
+    public Notice predecessorKept(String topic) {
+        Notice notice = config().prefix().adapt(StatusCode.PREDECESSOR_KEPT.of());
+        boolean failedOver = cluster()
+                        .topic(topic)
+                        .filter(local -> !local.role().isMirrored())
+                        .isPresent()
+                && !isStoppedByUndo(topic);
+        return failedOver ? notice.withoutUndo() : notice;
+    }
+
     /** The offsets that the topic's start position has left out. */
     public LeftOut leftOut(MirrorPartition id) {
         return StartOffsets.of(cluster().configs().overrides(id.topic())).leftOut(id.partition());

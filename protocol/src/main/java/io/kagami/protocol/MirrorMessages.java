@@ -1208,7 +1208,27 @@ public final class MirrorMessages {
             @Nullable String errorMessage,
             @Tag(0) @Inline MirrorLeftOut leftOut,
             @Tag(1) Notice error,
-            @Tag(2) List<Notice> notes) {}
+            @Tag(2) List<Notice> notes) {
+        public MirrorPartitionDescription withError(Notice other) {
+            return new MirrorPartitionDescription(
+                    partition,
+                    state,
+                    sourceStartOffset,
+                    sourceOffset,
+                    destinationStartOffset,
+                    destinationOffset,
+                    lag,
+                    lagBytes,
+                    lagMs,
+                    measuredAgoMs,
+                    mirroredBytes,
+                    retryAttempt,
+                    other.text(),
+                    leftOut,
+                    other,
+                    notes);
+        }
+    }
 
     /**
      * The source offsets that a partition lacks because of its topic's start position.

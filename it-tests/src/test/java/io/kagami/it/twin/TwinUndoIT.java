@@ -63,7 +63,7 @@ class TwinUndoIT {
         }
     }
 
-    /** The topics are undone together, so one refusal stops the others too. */
+    /** A refusal also stops the topics that are tied to it. */
     private static List<Problem> causes(List<Problem> problems) {
         List<Problem> own = problems.stream()
                 .filter(problem -> !problem.code().equals("UNDO_NOT_BEGUN"))
@@ -93,12 +93,14 @@ class TwinUndoIT {
     private static void awaitKept(Site kagami, List<String> topics) {
         try (Operator operator = new Operator(kagami.bootstrap())) {
             MirrorTopicsRequest request = new MirrorTopicsRequest(Mirror.NAME, topics, List.of(), List.of());
-            Eventually.within(Site.PATIENCE).pollInterval(Duration.ofSeconds(1)).untilAsserted(() -> assertThat(
-                            operator.ask(PrivateApi.LIST_KEPT_RECORDS, request, ListKeptRecordsResponse.class)
-                                    .items())
-                    .filteredOn(KeptItem::undoable)
-                    .extracting(KeptItem::topic)
-                    .containsAll(topics));
+            Eventually.within(Site.PATIENCE)
+                    .pollInterval(Duration.ofSeconds(1))
+                    .untilAsserted(() -> assertThat(
+                                    operator.ask(PrivateApi.LIST_KEPT_RECORDS, request, ListKeptRecordsResponse.class)
+                                            .items())
+                            .filteredOn(KeptItem::undoable)
+                            .extracting(KeptItem::topic)
+                            .containsAll(topics));
         }
     }
 }

@@ -216,6 +216,7 @@ class KeptRangesTest {
             assertThat(world.mirror.operator.status(TOPIC, 0).error().code())
                     .isEqualTo(StatusCode.HANDOVER_LOST.name());
             assertThat(listed(world, Cause.HANDOVER)).isEqualTo(before.size());
+            assertThat(UndoWorld.refusal(world.undo())).containsExactly(StatusCode.HANDOVER_LOST);
             ok(world.mirror.operator.stop(TOPIC, Permit.FORCE));
             assertThat(world.onKagami(0)).isEqualTo(before);
         });
@@ -668,6 +669,49 @@ class KeptRangesTest {
                 assertThat(world.snapshot().records()).isEqualTo(before);
                 assertThat(world.mirror.operator.describe().losses()).allMatch(loss -> loss.unacknowledged() == 0);
             }
+        });
+    }
+
+    private static long bytes(UndoWorld world, long from, long to) {
+        return world.log(0).history.subMap(from, to).values().stream()
+                .mapToLong(batch -> batch.decode().sizeInBytes())
+                .sum();
+    }
+
+    @Test
+    void theSizeIsThatOfTheRangesOwnBatches() {
+        UndoWorld.simulate(1, world -> {
+            world.mirrorTopic(Map.of());
+            SourceLog log = world.log(0);
+            long first = log.end;
+            log.appendBatch(1, 5_000);
+            IntStream.range(0, 9).forEach(number -> log.appendBatch(1, 10));
+            log.appendTransactional(900);
+            long last = log.end;
+            log.appendBatch(1, 5_000);
+            log.endTransaction(900, true);
+            world.settle();
+            long large = bytes(world, first, first + 1);
+            long small = bytes(world, first + 1, first + 10);
+            long rest = bytes(world, first + 1, last);
+            purge(world, first, log.end);
+            ok(world.mirror.operator.accept(TOPIC));
+
+            purge(world, first + 1, log.end);
+            var preview = world.mirror.operator.kept(TOPIC);
+            assertThat(preview.items()).extracting(KeptItem::bytes).containsExactly(large);
+            purge(world, first + 10, log.end);
+            ok(world.mirror.operator.accept(TOPIC, preview));
+            world.mirror.run(5_000);
+            assertThat(world.mirror.operator.kept(TOPIC).items())
+                    .as("after a part was accepted")
+                    .extracting(KeptItem::bytes)
+                    .containsExactly(small);
+            purge(world, last, log.end);
+            assertThat(world.mirror.operator.kept(TOPIC).items())
+                    .as("with a later marker")
+                    .extracting(KeptItem::bytes)
+                    .containsExactly(rest);
         });
     }
 }

@@ -125,7 +125,7 @@ class RecreatedTopicTest {
                     .extracting(finding -> finding.severity())
                     .containsExactly(Severity.WARNING);
             assertThat(world.mirror.operator.describe().health().notes())
-                    .anyMatch(note -> note.is(StatusCode.PREDECESSOR_KEPT));
+                    .anyMatch(note -> note.is(StatusCode.PREDECESSOR_KEPT) && note.offersUndo());
 
             MirrorResponse preview = ok(world.undo(null, Permit.DRY_RUN));
             assertThat(UndoWorld.value(preview, StatusCode.UNDO_RESTORES, "records"))
@@ -134,7 +134,7 @@ class RecreatedTopicTest {
                     .contains(GROUP);
             assertThat(world.mirror.topic(TOPIC).sourceTopicId()).isEqualTo(world.source.topics.get(TOPIC).id);
 
-            ok(world.undo());
+            assertThat(UndoWorld.codes(ok(world.undo()))).doesNotContain(StatusCode.KEPT_REMAINS);
             assertReturned(world, before, later);
             assertNothingKept(world);
         });
@@ -220,6 +220,13 @@ class RecreatedTopicTest {
             assertThat(world.onKagami(0)).hasSize(3);
             assertThat(world.mirror.operator.receipts().getLast().differenceCodes())
                     .anyMatch(difference -> difference.code().equals(StatusCode.PREDECESSOR_KEPT.name()));
+            assertThat(refusal(world.undo())).containsExactly(StatusCode.UNDO_OF_STOPPED);
+            assertThat(world.mirror.operator.receipts().getLast().differences())
+                    .contains(StatusCode.PREDECESSOR_KEPT.of().withoutUndo().text());
+            assertThat(world.mirror.operator.describe().health().notes())
+                    .filteredOn(note -> note.is(StatusCode.PREDECESSOR_KEPT))
+                    .singleElement()
+                    .matches(note -> !note.offersUndo());
             assertThat(world.mirror.operator.kept(TOPIC).items())
                     .extracting(KeptItem::cause, KeptItem::records, KeptItem::undoable)
                     .containsExactly(tuple(Cause.RECREATED, count(before), false));
@@ -319,11 +326,14 @@ class RecreatedTopicTest {
             Uuid old = world.mirror.topic(TOPIC).id();
             recreate(world, 1, 3);
 
-            ok(world.undoDespite(
+            MirrorResponse response = ok(world.undoDespite(
                     null,
                     () -> world.mirror.topic(TOPIC) != null
                             && world.mirror.topic(TOPIC).id().equals(old),
                     () -> world.log(0).trim(2)));
+
+            assertThat(UndoWorld.value(response, StatusCode.KEPT_REMAINS, "records"))
+                    .isEqualTo("3");
 
             assertThat(world.onSource(0)).containsAllEntriesOf(before.records().getFirst());
             world.requireStandby();
@@ -356,8 +366,9 @@ class RecreatedTopicTest {
         });
     }
 
-    @Test
-    void aPointFromBeforeTheRecreationHasTheOldPartitions() {
+    @ParameterizedTest
+    @ValueSource(ints = {0, 3})
+    void aPointFromBeforeTheRecreationHasTheOldPartitions(int newer) {
         UndoWorld.withBackup(1, world -> {
             Snapshot before = mirrored(world);
             world.bucket.awaitPoint();
@@ -365,15 +376,16 @@ class RecreatedTopicTest {
             world.mirror.run(3_000);
             world.write(0, 4);
             world.settle();
-            recreate(world, 1, 0);
+            recreate(world, 1, newer);
 
-            ok(world.undo(timeMs));
+            assertThat(UndoWorld.value(ok(world.undo(timeMs)), StatusCode.KEPT_REMAINS, "records"))
+                    .isEqualTo(Integer.toString(4 + newer));
 
             assertReturned(world, before, List.of());
             world.requireStandby();
             assertThat(world.mirror.operator.kept(TOPIC).items())
                     .extracting(KeptItem::cause, KeptItem::records)
-                    .containsExactly(tuple(Cause.UNDONE, 4L));
+                    .containsExactly(tuple(Cause.UNDONE, 4L + newer));
         });
     }
 
@@ -499,5 +511,49 @@ class RecreatedTopicTest {
                 assertReturned(world, before, later);
             });
         }
+    }
+
+    @Test
+    void aRecordThatTheNewTopicGetsDuringAnUndoToAPointIsKeptToo() {
+        UndoWorld.withBackup(1, world -> {
+            mirrored(world);
+            world.bucket.awaitPoint();
+            long timeMs = world.bucket.awaitPoint().timeMs();
+            world.mirror.run(3_000);
+            Uuid old = world.mirror.topic(TOPIC).id();
+            recreate(world, 1, 3);
+
+            ok(world.undoDespite(
+                    timeMs,
+                    () -> world.mirror.topic(TOPIC) != null
+                            && world.mirror.topic(TOPIC).id().equals(old),
+                    () -> world.log(0).put(world.keyless())));
+
+            assertThat(world.mirror.operator.kept(TOPIC).items())
+                    .extracting(KeptItem::cause, KeptItem::records)
+                    .containsExactly(tuple(Cause.UNDONE, 3L), tuple(Cause.TAIL, 1L));
+        });
+    }
+
+    @Test
+    void aGroupWhoseOutputWasNotMirroredReturnsToItsCoveredOffset() {
+        UndoWorld.simulate(1, world -> {
+            Snapshot before = mirrored(world);
+            ok(world.mirror.operator.alter("throttle.rate", "1"));
+            world.mirror.run(3_000);
+            long read = world.log(0).end;
+            IntStream.range(0, 100).forEach(number -> world.log(1).appendBatch(1, 500));
+            world.source.groups.commit(GROUP, TOPIC, 0, read, -1);
+            world.mirror.run(5_000);
+            assertThat(world.mirror.committed(GROUP, TOPIC, 0)).isEqualTo(read);
+            assertThat(world.mirror.log(TOPIC, 1).end()).isLessThan(world.log(1).end);
+
+            recreateOnSource(world, PARTITIONS, 0);
+            ok(world.mirror.operator.alter("throttle.rate", null));
+            awaitSuccessor(world);
+            ok(world.undo());
+
+            assertThat(world.snapshot().offsets()).isEqualTo(before.offsets());
+        });
     }
 }

@@ -6,11 +6,15 @@ import static io.kagami.sim.mirror.TargetWorld.codes;
 import static io.kagami.sim.mirror.TargetWorld.refusal;
 import static io.kagami.sim.undo.UndoWorld.GROUP;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
+import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.source.SourceLog;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -89,6 +93,27 @@ class UndoUnitsTest {
 
             assertThat(refusal(response)).containsExactly(StatusCode.UNDO_NOT_BEGUN);
             assertThat(world.mirror.nowMs() - startMs).isBetween(150_000L, 170_000L);
+        });
+    }
+
+    @ParameterizedTest
+    @EnumSource(Tie.class)
+    void aRefusalStopsOnlyTheTopicsThatAreTiedToIt(Tie tie) {
+        UndoWorld.simulate(1, world -> {
+            deleteBoth(world, tie);
+            ok(world.mirror.operator.pause(BUSY));
+
+            for (Permit[] permits : List.of(new Permit[] {Permit.DRY_RUN}, new Permit[0])) {
+                MirrorResponse response = world.mirror.operator.command(
+                        PrivateApi.UNDO_MIRROR_TOPICS, world.request(BOTH + ",t9", null, permits));
+
+                assertThat(response.topics())
+                        .extracting(TopicResult::topic, result -> result.errorCode() == 0)
+                        .containsExactlyInAnyOrder(
+                                tuple(TOPIC, tie == Tie.NONE), tuple(BUSY, false), tuple("t9", false));
+                assertThat(codes(response)).contains(StatusCode.TOPIC_PAUSED);
+                assertThat(world.source.topics.containsKey(TOPIC)).isEqualTo(tie == Tie.NONE && permits.length == 0);
+            }
         });
     }
 }

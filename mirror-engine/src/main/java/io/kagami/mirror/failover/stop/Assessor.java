@@ -266,9 +266,7 @@ public final class Assessor {
 
     /** Empty unless the topic has replaced one that is still kept. */
     public Optional<Notice> predecessor(String topic) {
-        return hasPredecessor.test(topic)
-                ? Optional.of(mirror.config().prefix().adapt(StatusCode.PREDECESSOR_KEPT.of()))
-                : Optional.empty();
+        return hasPredecessor.test(topic) ? Optional.of(mirror.predecessorKept(topic)) : Optional.empty();
     }
 
     /** The handed-over records that the log lacks, and that only the nodes of the original cluster retained. */

@@ -116,6 +116,13 @@ public final class Pushes {
         return change(topics, Command.PAUSE, topic -> true, topic -> topic.paused(true));
     }
 
+    /** As {@link #pause}, and waits until the leaders write no more. */
+    public CompletableFuture<?> silence(List<PushedTopic> topics) {
+        return pause(topics)
+                .thenCompose(paused ->
+                        peers.flow().each(topics, Integer.MAX_VALUE, topic -> peers.awaitRelease(topic.name())));
+    }
+
     public CompletableFuture<List<TopicResult>> resume(List<PushedTopic> topics) {
         return change(topics, Command.RESUME, topic -> true, topic -> topic.paused(false));
     }
@@ -192,8 +199,7 @@ public final class Pushes {
         return peers.statuses(withPartitions ? topics : List.of(), false).thenApply(statuses -> {
             Map<String, List<MirrorPartitionDescription>> byTopic = statuses.stream()
                     .collect(Collectors.groupingBy(
-                            status -> status.id().topic(),
-                            Collectors.mapping(PushStatus::description, Collectors.toList())));
+                            status -> status.id().topic(), Collectors.mapping(this::description, Collectors.toList())));
             return topics.stream()
                     .map(topic -> new MirrorTopicDescription(
                             topic.name(),
@@ -208,10 +214,24 @@ public final class Pushes {
         });
     }
 
+    private MirrorPartitionDescription description(PushStatus status) {
+        MirrorPartitionDescription part = status.description();
+        return part.retryAttempt() < 0 && part.error() != null
+                ? part.withError(shown(peers.mirror(), status.id(), part.error()))
+                : part;
+    }
+
+    /** The remedy of a push's own failure would take the topic away from its undo. */
+    private static Notice shown(MirrorContext mirror, MirrorPartition id, Notice failure) {
+        return mirror.isStoppedByUndo(id.topic())
+                ? StatusCode.UNDO_WRITE_FAILED.of(failure.cause()).causedBy(List.of(failure))
+                : failure;
+    }
+
     /** What needs an operator. The list is bounded. */
     public List<Notice> notes(List<PushedTopic> topics) {
         return Stream.concat(
-                        Stream.of(failure(topics), kept(topics), laterTopics(peers.mirror(), topics))
+                        Stream.of(failure(peers.mirror(), topics), kept(topics), laterTopics(peers.mirror(), topics))
                                 .flatMap(Optional::stream),
                         topics.stream()
                                 .filter(topic -> stages.hasProblem(topic.name()))
@@ -250,15 +270,16 @@ public final class Pushes {
     }
 
     /** Names all failed partitions, with the cause of the first. */
-    public static Optional<Notice> failure(List<PushedTopic> topics) {
+    public static Optional<Notice> failure(MirrorContext mirror, List<PushedTopic> topics) {
         Map<MirrorPartition, Notice> failed = new LinkedHashMap<>();
         topics.forEach(topic -> topic.partitions()
                 .forEach(id -> failed.computeIfAbsent(
                         id, key -> topic.push().partitions().get(id.partition()).failure())));
-        return failed.values().stream()
+        return failed.entrySet().stream()
                 .findFirst()
                 .map(first -> StatusCode.PUSH_FAILED.of(
-                        Texts.named(failed.keySet(), MirrorPartition::toString), first.text()));
+                        Texts.named(failed.keySet(), MirrorPartition::toString),
+                        shown(mirror, first.getKey(), first.getValue()).text()));
     }
 
     /** The ranges whose visible records must be equal. */
@@ -268,7 +289,7 @@ public final class Pushes {
             Findings unknown = new Findings();
             Findings different = new Findings();
             for (PushStatus status : statuses) {
-                MirrorPartitionDescription part = status.description();
+                MirrorPartitionDescription part = description(status);
                 if (part.error() != null) {
                     different.add(part.error(), status.id().toString());
                 } else if (part.destinationOffset() < 0) {

@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.peer.PushCalls.TailRange;
 import io.kagami.mirror.peer.PushCalls.Transactions;
+import io.kagami.mirror.ports.KeptRange;
 import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.push.coordinator.UndoTarget;
@@ -16,8 +17,10 @@ import io.kagami.mirror.undo.core.OffsetTargets;
 import io.kagami.mirror.undo.core.Predecessor.Displaced;
 import io.kagami.mirror.undo.core.UndoPlan;
 import io.kagami.protocol.ledger.LedgerEntry;
+import io.kagami.protocol.status.KeptId;
 import io.kagami.protocol.status.StatusCode;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -25,6 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.IntToLongFunction;
 import java.util.function.LongConsumer;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -98,9 +102,11 @@ record StoppedTopic(UndoContext context, LocalTopic topic) {
         return positions()
                 .thenCompose(ends -> {
                     IntToLongFunction from = partition -> mirrored && partition < ends.size() ? ends.get(partition) : 0;
-                    if (plan().hasPoint()) {
+                    if (plan().hasPoint() && !mirrored) {
+                        return completedFuture(keptOfLaterTopic(source));
+                    } else if (plan().hasPoint()) {
                         return completedFuture(partitions.stream()
-                                .filter(partition -> mirrored && partition < ends.size())
+                                .filter(partition -> partition < ends.size())
                                 .map(partition -> new SavedTarget.Range(
                                         ends.get(partition),
                                         Math.max(
@@ -128,15 +134,41 @@ record StoppedTopic(UndoContext context, LocalTopic topic) {
                 .thenCompose(stored -> endDisplaced(source));
     }
 
+    /** The ranges that have the copy of the source's topic, which has made room for this one. */
+    private List<Displaced> displaced(UndoTarget.State source) {
+        return context.predecessors().reinstated(topic).stream()
+                .flatMap(row -> row.displaced().stream())
+                .filter(each -> each.sourceTopicId().equals(source.topic().id())
+                        && each.range().toOffset()
+                                <= source.logs().get(each.partition()).endOffset())
+                .toList();
+    }
+
+    /** By partition, the offsets that the push need not keep a second time. An operator may have accepted the range of an earlier undo. */
+    private List<SavedTarget.Range> keptOfLaterTopic(UndoTarget.State source) {
+        Map<String, KeptId> present =
+                context.mirror().saved().kept().stream().collect(Collectors.toMap(KeptRange::name, KeptRange::id));
+        Map<Integer, SavedTarget.Range> ranges = new HashMap<>();
+        for (Displaced each : displaced(source)) {
+            KeptId now = present.get(each.range().range());
+            if (now != null && now.fromOffset() <= each.range().fromOffset()) {
+                boolean whole = each.range().fromOffset()
+                        <= source.logs().get(each.partition()).startOffset();
+                ranges.put(
+                        each.partition(),
+                        new SavedTarget.Range(
+                                whole ? 0 : each.range().fromOffset(),
+                                each.range().toOffset()));
+            }
+        }
+        return IntStream.range(0, ranges.isEmpty() ? 0 : source.logs().size())
+                .mapToObj(partition -> ranges.getOrDefault(partition, new SavedTarget.Range(0, 0)))
+                .toList();
+    }
+
     /** The source may have deleted records before they were appended, so it is read again. */
     private CompletableFuture<Void> endDisplaced(UndoTarget.State appended) {
-        List<Displaced> ranges = context.predecessors().reinstated(topic).stream()
-                .flatMap(row -> row.displaced().stream())
-                .filter(each -> !plan().hasPoint()
-                        && each.sourceTopicId().equals(appended.topic().id())
-                        && each.range().toOffset()
-                                <= appended.logs().get(each.partition()).endOffset())
-                .toList();
+        List<Displaced> ranges = plan().hasPoint() ? List.of() : displaced(appended);
         return ranges.isEmpty()
                 ? completedFuture(null)
                 : context.retry(() -> context.target()

@@ -232,9 +232,13 @@ record TopicReview(
                     && status.state().retryAttempt() < 0
                     && SourceLoss.of(status.state()).isEmpty()
                     && !isKept(status)) {
+                // The remedy of a lost handover returns the records without a backup.
                 throw new Halt(
-                        StatusCode.UNDO_IMPOSSIBLE.of("partition " + status.id().partition() + " has failed: "
-                                + status.error().cause()));
+                        status.error().is(StatusCode.HANDOVER_LOST)
+                                ? status.error().with(Notice.SUBJECTS, status.id())
+                                : StatusCode.UNDO_IMPOSSIBLE.of(
+                                        "partition " + status.id().partition() + " has failed: "
+                                                + status.error().cause()));
             }
         }
         if (shared().anyMatch(partition -> source.logs().get(partition).startOffset()

@@ -7,10 +7,12 @@ import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.StoredOperation;
 import io.kagami.mirror.core.TopicRequest;
+import io.kagami.mirror.core.role.TopicRole;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.operation.Operation;
 import io.kagami.mirror.ports.LocalCluster;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.undo.coordinator.StoredUnits.Wait;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.TopicResult;
@@ -19,6 +21,7 @@ import io.kagami.protocol.status.MirrorOperation;
 import io.kagami.protocol.status.MirrorOperation.State;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -54,7 +57,10 @@ final class UndoProgress {
     private final UndoContext context;
     private final Operation operation;
     private final String unit;
-    private Step step = Step.WAIT;
+    private final List<String> topics;
+
+    /** Null until it has begun one. */
+    private Step step;
 
     /** Null if there is none. */
     private String detail;
@@ -63,7 +69,8 @@ final class UndoProgress {
     private Wait inherited;
 
     /** @param unit its first topic, or empty for the review */
-    UndoProgress(UndoContext context, Operation operation, String unit) {
+    UndoProgress(UndoContext context, Operation operation, String unit, List<String> topics) {
+        this.topics = topics;
         this.unit = unit;
         this.inherited = context.units().waitOf(operation.request().id(), unit);
         this.context = context;
@@ -81,13 +88,34 @@ final class UndoProgress {
         }
     }
 
+    /** Before this coordinator has begun a step, the topics' roles show how far an earlier one has come. */
     Step step() {
-        return step;
+        return step != null
+                ? step
+                : topics.stream()
+                        .map(this::reached)
+                        .filter(reached -> reached != Step.WAIT)
+                        .min(Comparator.naturalOrder())
+                        .orElse(Step.WAIT);
+    }
+
+    private Step reached(String name) {
+        return switch (context.mirror().cluster().topic(name).orElse(null)) {
+            case null -> Step.WAIT;
+            case LocalTopic topic
+            when operation.isResumed()
+                    && operation.precedes(topic)
+                    && topic.role().trigger() == TopicRole.Trigger.HANDOVER -> Step.HANDOVER;
+            case LocalTopic topic when !topic.role().lastStop().isUndo() -> Step.WAIT;
+            case LocalTopic topic when topic.role().isStopping() -> Step.STOP;
+            case LocalTopic topic when topic.role().isHandingOver() -> Step.HANDOVER;
+            case LocalTopic topic -> topic.role().isPushed() ? Step.PUSH : Step.APPEND;
+        };
     }
 
     Notice notice() {
         return StatusCode.UNDO_STEP
-                .of(List.of(Step.values()).indexOf(step) + 1, Step.values().length, step.doing)
+                .of(List.of(Step.values()).indexOf(step()) + 1, Step.values().length, step().doing)
                 .with("detail", detail);
     }
 
@@ -126,13 +154,13 @@ final class UndoProgress {
             boolean showsProgress, String first, Supplier<CompletableFuture<Optional<String>>> check) {
         MirrorExecutor clock = context.mirror().executor();
         long timeoutMs = Math.max(operation.request().timeoutMs(), WAIT_MS_MIN);
-        long waitedMs = inherited.step().equals(step.name())
+        long waitedMs = inherited.step().equals(step().name())
                 ? Math.max(0, Math.min(timeoutMs - WAIT_MS_MIN, clock.nowMs() - inherited.sinceMs()))
                 : 0;
         inherited = Wait.NONE;
         AtomicLong sinceMs = new AtomicLong(clock.elapsedMs() - waitedMs);
         AtomicLong storedAtMs = new AtomicLong(clock.elapsedMs());
-        store(new Wait(step.name(), clock.nowMs() - waitedMs));
+        store(new Wait(step().name(), clock.nowMs() - waitedMs));
         show(first);
         return context.flow()
                 .iterate(Optional.of(first), Optional::isEmpty, reason -> {
@@ -140,7 +168,7 @@ final class UndoProgress {
                         sinceMs.set(clock.elapsedMs());
                         if (clock.elapsedMs() - storedAtMs.get() >= HEARTBEAT_MS) {
                             storedAtMs.set(clock.elapsedMs());
-                            store(new Wait(step.name(), clock.nowMs()));
+                            store(new Wait(step().name(), clock.nowMs()));
                         }
                     }
                     if (operation.hasEnded() || clock.elapsedMs() - sinceMs.get() > timeoutMs) {

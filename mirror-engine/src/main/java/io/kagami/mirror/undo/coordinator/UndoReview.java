@@ -119,6 +119,10 @@ final class UndoReview {
                 .map(id -> context.predecessors().get(id).orElseThrow(() -> new Halt(StatusCode.SUPERSEDED.of())));
     }
 
+    boolean hasCopy(String name) {
+        return mirror.cluster().topic(name).isPresent() || candidate(name).isPresent();
+    }
+
     /** What the undo returns under this name. */
     TopicCopy copyOf(String name) {
         return earlier(name).map(context.predecessors()::copyOf).orElseGet(() -> context.copy(name));

@@ -33,7 +33,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.apache.kafka.common.protocol.Errors;
 
-/** One undo: reviews its topics together, runs an {@link UndoUnit} for those that are tied, and reports. Used on the mirror's loop only. */
+/** One undo: reviews its topics, runs an {@link UndoUnit} for those that are tied, and reports. Used on the mirror's loop only. */
 final class UndoRun {
     private final UndoContext context;
     private final MirrorContext mirror;
@@ -53,7 +53,8 @@ final class UndoRun {
         this.mirror = context.mirror();
         this.operation = operation;
         this.onFinished = onFinished;
-        this.progress = new UndoProgress(context, operation, "");
+        this.progress = new UndoProgress(
+                context, operation, "", operation.request().selection().topics());
         this.review = new UndoReview(context, operation.request());
     }
 
@@ -80,19 +81,25 @@ final class UndoRun {
                         names.stream().filter(name -> !continues(name)).toList()))
                 .thenCompose(admitted -> {
                     review.notices().forEach(notes::put);
-                    NavigableSet<String> all = new TreeSet<>(notes.topics());
-                    all.addAll(review.refusals().keySet());
-                    // Once the units have begun, what has happened to one does not stop the others.
-                    boolean refused = !review.refusals().isEmpty()
-                            && !context.units().has(operation.request().id());
-                    return operation.request().isDryRun() || refused
+                    NavigableSet<String> all = selected();
+                    boolean alike = review.refusals().keySet().containsAll(all)
+                            || (operation.request().isDryRun()
+                                    && review.refusals().isEmpty());
+                    return alike
                             ? completedFuture(results(all, review.refusals(), null))
                             : new UndoTies(context, operation.request(), review)
                                     .units(all)
                                     .thenCompose(this::runUnits);
                 })
                 .exceptionally(failure ->
-                        results(notes.topics().isEmpty() ? names : notes.topics(), Map.of(), Causes.of(failure)));
+                        results(notes.topics().isEmpty() ? names : selected(), review.refusals(), Causes.of(failure)));
+    }
+
+    /** Without the topics that a pattern has selected in vain. */
+    private NavigableSet<String> selected() {
+        NavigableSet<String> all = new TreeSet<>(notes.topics());
+        all.addAll(review.refusals().keySet());
+        return all;
     }
 
     private CompletableFuture<List<TopicResult>> runUnits(List<List<String>> units) {
@@ -103,7 +110,7 @@ final class UndoRun {
     private CompletableFuture<List<TopicResult>> runUnit(List<String> names) {
         Map<String, Notice> refusals = new TreeMap<>(review.refusals());
         refusals.keySet().retainAll(names);
-        if (!refusals.isEmpty()) {
+        if (!refusals.isEmpty() || operation.request().isDryRun()) {
             return completedFuture(results(names, refusals, null));
         }
         UndoUnit unit = new UndoUnit(context, operation, review, notes, names);

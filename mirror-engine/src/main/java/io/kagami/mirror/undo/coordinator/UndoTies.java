@@ -32,7 +32,7 @@ record UndoTies(UndoContext context, OperationRequest request, UndoReview review
 
     private record Unit(NavigableSet<String> topics, Set<Object> ties) {}
 
-    /** Completes with the units, each in the order of its names, when they are stored. */
+    /** Completes with the units, each in the order of its names, when they are stored. A preview stores nothing. */
     CompletableFuture<List<List<String>>> units(NavigableSet<String> names) {
         StoredUnits stored = context.units();
         Map<String, Set<Object>> ties = new TreeMap<>();
@@ -51,19 +51,21 @@ record UndoTies(UndoContext context, OperationRequest request, UndoReview review
         return (together
                         ? completedFuture(names.isEmpty() ? List.<List<String>>of() : List.of(List.copyOf(names)))
                         : read(ties))
-                .thenCompose(units ->
-                        context.retry(() -> stored.put(request.id(), units)).thenApply(done -> units));
+                .thenCompose(units -> request.isDryRun()
+                        ? completedFuture(units)
+                        : context.retry(() -> stored.put(request.id(), units)).thenApply(done -> units));
     }
 
     private CompletableFuture<List<List<String>>> read(Map<String, Set<Object>> ties) {
+        List<String> known = ties.keySet().stream().filter(review::hasCopy).toList();
         List<String> mirrored =
-                ties.keySet().stream().filter(name -> !context.isUnderWay(name)).toList();
+                known.stream().filter(name -> !context.isUnderWay(name)).toList();
         return context.transactionalProducers(mirrored)
                 .thenAccept(producers -> producers.forEach(
                         (name, ids) -> ids.forEach(id -> ties.get(name).add(new Producer(id)))))
                 .thenCompose(added -> context.flow()
                         .each(
-                                ties.keySet(),
+                                known,
                                 UndoContext.TOPICS_AT_ONCE,
                                 name -> context.retry(() -> context.target().groups(review.copyOf(name)))
                                         .thenAccept(groups -> groups.keySet()

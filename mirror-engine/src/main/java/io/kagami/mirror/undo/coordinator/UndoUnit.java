@@ -50,7 +50,9 @@ final class UndoUnit {
     private final UndoNotes notes;
     private final List<String> topics;
     private final UndoProgress progress;
-    private final ApplicationWatch applications;
+
+    /** Each attempt has its own, because the writes of the last one are no application's. */
+    private ApplicationWatch applications;
 
     UndoUnit(UndoContext context, Operation operation, UndoReview review, UndoNotes notes, List<String> topics) {
         this.context = context;
@@ -59,7 +61,7 @@ final class UndoUnit {
         this.review = review;
         this.notes = notes;
         this.topics = topics;
-        this.progress = new UndoProgress(context, operation, topics.get(0));
+        this.progress = new UndoProgress(context, operation, topics.get(0), topics);
         this.applications = new ApplicationWatch(context);
     }
 
@@ -80,7 +82,7 @@ final class UndoUnit {
     private CompletableFuture<Void> stop() {
         List<String> mirrored =
                 topics.stream().filter(review.notices()::containsKey).toList();
-        progress.begin(Step.WAIT);
+        progress.begin(mirrored.isEmpty() ? progress.step() : Step.WAIT);
         return progress.await(
                         false,
                         () -> review.look(mirrored)
@@ -158,7 +160,7 @@ final class UndoUnit {
 
     /** A group must not skip input whose output was lost with a deleted topic, so that topic's groups go to their covered offsets. */
     private CompletableFuture<?> stop(List<TopicReview> reviews) {
-        progress.begin(Step.STOP);
+        progress.begin(reviews.isEmpty() ? progress.step() : Step.STOP);
         Map<String, UndoPlan> plans = new TreeMap<>();
         reviews.forEach(each ->
                 plans.put(each.topic().name(), each.plan(operation.request().toTimeMs())));
@@ -287,6 +289,7 @@ final class UndoUnit {
                             .noneMatch(topic -> topic.push().divergence().isPresent())) {
                         return CompletableFuture.failedFuture(failure);
                     }
+                    applications = new ApplicationWatch(context);
                     return requireOwnConfigs()
                             .thenCompose(intact -> attempt < PUSHES_MAX
                                     ? write(attempt + 1)
@@ -351,10 +354,17 @@ final class UndoUnit {
                 .toList();
     }
 
-    /** A push that fails again is created anew. */
+    /** A push that fails again is created anew. Until then its other partitions must rest, or the undo would wait for its own writes. */
     private CompletableFuture<?> resumePushes() {
+        Map<Boolean, List<LocalPushes.PushedTopic>> diverged = pushed().stream()
+                .collect(Collectors.partitioningBy(
+                        topic -> topic.push().divergence().isPresent()));
         return context.pushes()
-                .resume(pushed().stream().filter(topic -> topic.push().paused()).toList())
+                .silence(diverged.get(true))
+                .thenCompose(silent -> context.pushes()
+                        .resume(diverged.get(false).stream()
+                                .filter(topic -> topic.push().paused())
+                                .toList()))
                 .thenCompose(resumed -> context.pushes()
                         .recover(pushed().stream()
                                 .filter(topic -> topic.push().failure().isPresent()
@@ -364,7 +374,7 @@ final class UndoUnit {
 
     private CompletableFuture<?> takeOver(List<String> names) {
         Map<String, UndoTarget.State> sources = new HashMap<>();
-        progress.begin(Step.APPEND);
+        progress.begin(names.isEmpty() && failedPushes().isEmpty() ? Step.PUSH : Step.APPEND);
         return progress.await(
                         false,
                         () -> context.flow()
@@ -378,7 +388,8 @@ final class UndoUnit {
                                                     sources.put(name, source);
                                                     return applications.users(context.copy(name), source);
                                                 }))
-                                .thenApply(UndoUnit::joined))
+                                .thenApply(UndoUnit::joined)
+                                .thenApply(users -> users.map(this::withRestart)))
                 .thenCompose(quiet -> context.flow()
                         .each(
                                 names,
@@ -388,6 +399,14 @@ final class UndoUnit {
                                                 sources.get(name),
                                                 records -> progress.show(
                                                         name + ": " + notes.addAppended(name, records) + " records"))));
+    }
+
+    private String withRestart(String reason) {
+        return pushed().stream()
+                .flatMap(topic -> topic.push().failure().stream())
+                .findFirst()
+                .map(cause -> reason + "; it starts over, because " + cause.cause())
+                .orElse(reason);
     }
 
     private CompletableFuture<Optional<String>> backlog() {

@@ -16,6 +16,7 @@ import io.kagami.mirror.operation.StoredRows;
 import io.kagami.mirror.operation.TopicResults;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.FailoverStore.Table;
+import io.kagami.mirror.ports.KeptRange;
 import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.push.coordinator.Pushes;
@@ -30,6 +31,7 @@ import io.kagami.mirror.undo.core.UndoPlan.Position;
 import io.kagami.mirror.undo.core.UndoPlan.Stage;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.status.CommandText;
+import io.kagami.protocol.status.KeptItem.Cause;
 import io.kagami.protocol.status.MirrorOperation;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.Remedy;
@@ -46,6 +48,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
@@ -166,10 +169,27 @@ public final class Undos {
                 sweep().thenCompose(swept -> run.run()).thenCompose(results -> {
                     running.values().removeIf(started::equals);
                     release.run();
-                    return sweep().thenApply(swept -> results);
+                    return sweep().thenApply(swept ->
+                            results.stream().map(this::withRemaining).toList());
                 }),
                 started.results());
         return started.results();
+    }
+
+    /** Names the records that an undo has taken out of the topic. The sweep has ended the ranges of those that have returned. */
+    private TopicResult withRemaining(TopicResult result) {
+        List<KeptRange> ranges = mirror.saved().kept().stream()
+                .filter(range ->
+                        range.cause() == Cause.UNDONE && range.origin().topic().equals(result.topic()))
+                .toList();
+        long records = ranges.stream().mapToLong(KeptRange::records).sum();
+        return result.errorCode() != 0 || records == 0
+                ? result
+                : TopicResults.plus(
+                        result,
+                        List.of(StatusCode.KEPT_REMAINS
+                                .of(Cause.UNDONE, records)
+                                .with("bound", ranges.stream().allMatch(KeptRange::isCounted) ? null : "at most")));
     }
 
     /** The other topics of their undo may still be running. */
@@ -242,14 +262,14 @@ public final class Undos {
 
     /** Names the topics whose undo needs its command again, and those whose predecessor needs a decision. */
     public List<Notice> notes() {
-        List<String> recreated = context.predecessors().replaced().stream()
+        Map<Notice, List<String>> recreated = context.predecessors().replaced().stream()
                 .map(Predecessor::name)
                 .distinct()
                 .sorted()
-                .toList();
+                .collect(Collectors.groupingBy(mirror::predecessorKept, LinkedHashMap::new, Collectors.toList()));
         return Stream.concat(
                         about(unfinished(null), unfinishedTopics()),
-                        about(mirror.config().prefix().adapt(StatusCode.PREDECESSOR_KEPT.of()), recreated))
+                        recreated.entrySet().stream().flatMap(each -> about(each.getKey(), each.getValue())))
                 .toList();
     }
 
