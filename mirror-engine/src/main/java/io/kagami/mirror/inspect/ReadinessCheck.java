@@ -344,7 +344,7 @@ public final class ReadinessCheck {
         List<PushedTopic> pushed = selection.pushed().stream()
                 .filter(topic -> !mirror.isStoppedByUndo(topic.name()))
                 .toList();
-        Pushes.failure(pushed).ifPresent(cause -> add(Severity.ERROR, FindingKind.PUSH, cause));
+        Pushes.failure(mirror, pushed).ifPresent(cause -> add(Severity.ERROR, FindingKind.PUSH, cause));
         Pushes.laterTopics(mirror, pushed).ifPresent(cause -> add(Severity.WARNING, FindingKind.PUSH, cause));
         if (!pushed.isEmpty()) {
             add(
