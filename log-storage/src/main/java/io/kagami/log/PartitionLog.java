@@ -281,6 +281,14 @@ public interface PartitionLog {
         return Optional.empty();
     }
 
+    /**
+     * Flushes the log on another thread, and stores its state so that a start need not read the batches up to here. It does nothing if that would
+     * save little. The stage fails with a {@link StorageFault} if the flush takes the log offline.
+     */
+    default CompletionStage<Void> storeResumePoint() {
+        return CompletableFuture.completedFuture(null);
+    }
+
     /** Whether all records below the offset are known to be on disk. Any thread. */
     default boolean isFlushedBelow(long offset) {
         return false;
@@ -291,6 +299,11 @@ public interface PartitionLog {
 
     /** Whether the log takes no more writes. */
     boolean offline();
+
+    /** Whether it is offline only because a {@link LogStart} has not opened it yet. The open log is another object. */
+    default boolean isLoading() {
+        return false;
+    }
 
     /** Why it is offline; empty when it is not. */
     Optional<StorageFault> fault();
