@@ -167,7 +167,11 @@ public final class SegmentIntegrity {
 
     /** Before a sealed segment is rewritten, which would give changed headers a new checksum. */
     public void verifyHeaders() throws IOException {
-        HeaderDigest found = readDigest(0);
+        verifyHeaders(readDigest(0));
+    }
+
+    /** For a caller that has read all headers itself. */
+    public void verifyHeaders(HeaderDigest found) throws Damage {
         if (digest().filter(known -> !known.equals(found)).isPresent()) {
             suspect = true;
             throw new Damage(segment.path() + ": the batch headers do not match their checksum");
