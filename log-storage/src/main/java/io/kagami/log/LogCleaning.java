@@ -123,17 +123,29 @@ final class LogCleaning {
     Cleaned compact(Compactor compactor, long nowMs, LongSupplier bound, LongSupplier removalBound, Executor writer)
             throws CleaningFailed, Pace.Stopped {
         log.forceSealed(); // what survives depends on records that must not be lost any more
+        Compactor.Turn turn = compactor.newTurn();
+        Cleaned first = runRound(turn, nowMs, bound, removalBound, writer);
+        boolean stillDue = first.mapFull()
+                && dirty(nowMs, bound.getAsLong())
+                        .filter(range -> range.isDue(log.options().compaction().minDirtyRatio()))
+                        .isPresent();
+        return stillDue ? first.plus(runRound(turn, nowMs, bound, removalBound, writer)) : first;
+    }
+
+    private Cleaned runRound(
+            Compactor.Turn turn, long nowMs, LongSupplier bound, LongSupplier removalBound, Executor writer)
+            throws CleaningFailed, Pace.Stopped {
         Taken taken = onWriter(writer, () -> take(nowMs, bound));
         if (taken == null) {
             return Cleaned.nothing();
         }
         Swapping swap = new Swapping(writer, bound, removalBound, taken.generation());
         try {
-            Cleaned done = compactor.run(taken.round(swap));
+            Cleaned done = turn.run(taken.round(swap));
             if (done.kind() == Cleaned.Kind.DONE) {
                 chain.forceIfChanged();
                 onWriter(writer, () -> {
-                    if (swap.valid()) {
+                    if (swap.allows(done.cleanedTo())) {
                         cleanedTo = done.cleanedTo();
                         unfinished = done.mapFull() && log.options().compactsAndLimitsSize();
                         log.publish();
@@ -234,6 +246,11 @@ final class LogCleaning {
                     && !log.integrity().orElseThrow().needsRepair();
         }
 
+        /** Writer only. */
+        boolean allows(long roundEnd) {
+            return valid() && log.options().compaction().enabled() && roundEnd <= bound.getAsLong();
+        }
+
         @Override
         public long removalBound() {
             return removalBound.getAsLong();
@@ -248,7 +265,7 @@ final class LogCleaning {
             // On this thread, so that the writer does not wait for the fsync and a full disk fails only the compaction.
             log.removals().reserve(Math.max(removedEnd, log.view().removals().endOffset()));
             return onWriter(writer, () -> {
-                if (!valid() || !log.options().compaction().enabled() || roundEnd > bound.getAsLong()) {
+                if (!allows(roundEnd)) {
                     return false;
                 }
                 replacedTo = Math.max(replacedTo, roundEnd);

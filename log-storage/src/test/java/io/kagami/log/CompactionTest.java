@@ -192,7 +192,7 @@ class CompactionTest {
             assertThat(each.keys()).isLessThanOrEqualTo(9);
             assertThat(++passes).isLessThan(20);
         }
-        assertThat(passes).isGreaterThan(3);
+        assertThat(passes).isGreaterThan(2);
         assertThat(rows().stream().filter(row -> row.key().startsWith("k"))).hasSize(30);
     }
 

@@ -3,12 +3,19 @@ package io.kagami.log.clean;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.BatchWalker;
 import io.kagami.log.core.ControlRecord;
+import io.kagami.log.core.HeaderDigest;
+import io.kagami.log.segment.BatchScan;
+import io.kagami.log.segment.Damage;
 import io.kagami.log.segment.Segment;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** Reads whole batches of a segment in order, through one buffer that grows for a batch that does not fit; checks each against its checksum. */
+/**
+ * Reads whole batches of a segment in order, through one buffer that grows for a batch that does not fit. It checks each against its CRC, and a
+ * segment that it has read whole against its {@link HeaderDigest}, so that a changed header never gets a new checksum.
+ */
 final class BatchReader {
+    private final BatchRewriter rewriter;
     private final int batchBytesMax;
     private final Pace pace;
     private ByteBuffer buffer;
@@ -17,21 +24,81 @@ final class BatchReader {
     private long filePosition;
     private int at;
     private int size;
+    /** Null unless the reader has begun at the segment's start. */
+    private HeaderDigest.Builder digest;
 
-    BatchReader(int bufferBytes, int batchBytesMax, Pace pace) {
+    private boolean digestMatches;
+    private int batches;
+    private long nextOffset;
+    private boolean contiguous;
+
+    BatchReader(BatchRewriter rewriter, int bufferBytes, int batchBytesMax, Pace pace) {
+        this.rewriter = rewriter;
         this.buffer = ByteBuffer.allocateDirect(bufferBytes);
         this.batchBytesMax = batchBytesMax;
         this.pace = pace;
     }
 
-    /** Starts over at the position of a batch in a segment that the caller holds. */
-    void open(Segment source, long position) {
+    /** Starts over at the start of a segment that the caller holds. */
+    void open(Segment source) {
+        open(source, 0, source.baseOffset());
+    }
+
+    /** As {@link #open}, but skips the batches below the offset. */
+    void openAt(Segment source, long offset) throws IOException, Pace.Stopped {
+        if (offset <= source.baseOffset()) {
+            open(source);
+            return;
+        }
+        BatchScan found = source.find(offset, source.size(), BatchScan.threadWindow());
+        open(source, found == null ? source.size() : found.position(), offset);
+        pace.spent(Math.min(source.size(), BatchScan.WINDOW_BYTES));
+    }
+
+    private void open(Segment source, long position, long offset) {
         segment = source;
         limit = source.size();
         filePosition = position;
         buffer.clear().limit(0);
         at = 0;
         size = 0;
+        digest = position == 0 ? new HeaderDigest.Builder() : null;
+        digestMatches = false;
+        batches = 0;
+        nextOffset = offset;
+        contiguous = true;
+    }
+
+    /**
+     * Ends the reading of a segment, and proves the offsets of the batches that were read, which no CRC covers. A changed one leaves a gap or an overlap
+     * with its neighbor. Only if there is one, the whole segment is read for its digest.
+     */
+    void verifyOffsets() throws IOException, CleaningFailed, Pace.Stopped {
+        if (contiguous && batches > 1) {
+            return;
+        }
+        if (digest == null) {
+            open(segment);
+        }
+        while (!digestMatches) {
+            next();
+        }
+    }
+
+    private void verifyDigest() throws Damage {
+        if (digest != null) {
+            segment.integrity().verifyHeaders(digest.build());
+            digestMatches = true;
+        }
+    }
+
+    private void noteHeader() {
+        if (digest != null) {
+            digest.add(buffer, at, position());
+        }
+        long baseOffset = BatchHeader.baseOffset(buffer, at);
+        contiguous &= batches++ == 0 ? baseOffset <= nextOffset : baseOffset == nextOffset;
+        nextOffset = BatchHeader.lastOffset(buffer, at) + 1;
     }
 
     /** Moves to the next batch; false behind the last one. */
@@ -39,6 +106,7 @@ final class BatchReader {
         at += size;
         size = 0;
         if (position() >= limit) {
+            verifyDigest();
             return false;
         }
         require(Math.min(BatchHeader.V2_HEADER, (int) Math.min(limit - position(), Integer.MAX_VALUE)));
@@ -61,6 +129,7 @@ final class BatchReader {
             throw failed("its checksum does not fit its bytes");
         }
         size = bytes;
+        noteHeader();
         return true;
     }
 
@@ -127,7 +196,15 @@ final class BatchReader {
         return buffer.slice(at, size);
     }
 
-    int controlType() {
-        return ControlRecord.of(buffer, at, at + size).type();
+    ControlRecord control() {
+        return ControlRecord.of(buffer, at, at + size);
+    }
+
+    void records(BatchRewriter.Sink sink) throws CleaningFailed {
+        try {
+            rewriter.read(batch(), sink);
+        } catch (BatchRewriter.Unreadable e) {
+            throw failed(e.getMessage(), e);
+        }
     }
 }

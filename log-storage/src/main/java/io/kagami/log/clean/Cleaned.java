@@ -9,7 +9,7 @@ package io.kagami.log.clean;
  * @param bytesAfter of those in their place
  * @param segmentsBefore number of segments that were replaced
  * @param segmentsAfter number of those in their place
- * @param keys distinct keys in the dirty part that was looked at
+ * @param keys the most entries that the offset map has had
  * @param mapFull whether more dirty records are left because the keys did not fit in memory
  * @param keyless records without a key that were dropped
  */
@@ -30,6 +30,22 @@ public record Cleaned(
         NOTHING,
         /** The log was cut, deleted or taken offline meanwhile; what was not swapped in yet is thrown away. */
         LOG_CHANGED
+    }
+
+    /** This round and the next as one. */
+    public Cleaned plus(Cleaned next) {
+        return next.kind != Kind.DONE
+                ? this
+                : new Cleaned(
+                        kind,
+                        next.cleanedTo,
+                        bytesBefore + next.bytesBefore,
+                        bytesAfter + next.bytesAfter,
+                        segmentsBefore + next.segmentsBefore,
+                        segmentsAfter + next.segmentsAfter,
+                        Math.max(keys, next.keys),
+                        next.mapFull,
+                        keyless + next.keyless);
     }
 
     public static Cleaned nothing() {

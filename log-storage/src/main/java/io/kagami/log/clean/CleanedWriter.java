@@ -1,6 +1,9 @@
 package io.kagami.log.clean;
 
 import io.kagami.log.core.BatchHeader;
+import io.kagami.log.index.OffsetIndex;
+import io.kagami.log.index.TimeIndex;
+import io.kagami.log.segment.AbortedTxnIndex;
 import io.kagami.log.segment.Segment;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -60,6 +63,8 @@ final class CleanedWriter {
     void finish() throws IOException, Pace.Stopped {
         flush();
         segment.seal();
+        pace.spent((long) segment.indexEntries() * (OffsetIndex.ENTRY_BYTES + TimeIndex.ENTRY_BYTES)
+                + (long) segment.aborted().count() * AbortedTxnIndex.ENTRY_BYTES);
         segment.force();
     }
 }

@@ -3,6 +3,7 @@ package io.kagami.log.clean.core;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.Arrays;
 
 /**
  * The last offset of each key. Keys are kept as the first 16 bytes of their SHA-256, so that nobody can make two keys that are taken for one and
@@ -53,7 +54,12 @@ public final class OffsetMap {
      * @return false when the key is new and there is no room for it
      */
     public boolean put(ByteBuffer key, long offset) {
-        hash(key);
+        select(key);
+        return put(offset);
+    }
+
+    /** For the selected key. */
+    boolean put(long offset) {
         int at = find(hashed.getLong(0), hashed.getLong(8));
         if (slots[at + 2] == 0) {
             if (count + 1 > capacity(slots.length / FIELDS)) {
@@ -73,8 +79,32 @@ public final class OffsetMap {
 
     /** The last offset of a key, -1 when it was not noted. */
     public long get(ByteBuffer key) {
-        hash(key);
+        select(key);
+        return get();
+    }
+
+    /** For the selected key. */
+    long get() {
         return slots[find(hashed.getLong(0), hashed.getLong(8)) + 2] - 1;
+    }
+
+    /** For the selected key; see {@link KeyFilter#add}. */
+    boolean addTo(KeyFilter filter) {
+        return filter.add(hashed.getLong(0), hashed.getLong(8));
+    }
+
+    void addAllTo(KeyFilter filter) {
+        for (int at = 0; at < slots.length; at += FIELDS) {
+            if (slots[at + 2] != 0) {
+                filter.add(slots[at], slots[at + 1]);
+            }
+        }
+    }
+
+    /** Keeps the memory. */
+    void clear() {
+        Arrays.fill(slots, 0);
+        count = 0;
     }
 
     /** Keys noted. */
@@ -91,7 +121,8 @@ public final class OffsetMap {
         return Math.max(1, (int) (slotCount * loadFactor));
     }
 
-    private void hash(ByteBuffer key) {
+    /** Hashes a key once for several calls. */
+    void select(ByteBuffer key) {
         digest.update(key.duplicate());
         try {
             digest.digest(hash, 0, hash.length);

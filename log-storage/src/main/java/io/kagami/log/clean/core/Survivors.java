@@ -12,7 +12,7 @@ import java.util.Map;
  * left), so that segments go on to meet without a gap. A superseded record never stays: its tombstone may go first. One thread.
  */
 public final class Survivors {
-    private final OffsetMap last;
+    private final DirtyKeys keys;
     private final long roundEnd;
     private final Map<Long, ProducerEnd> producers;
     private final TransactionSweep sweep;
@@ -42,18 +42,18 @@ public final class Survivors {
     }
 
     /**
-     * @param last of the dirty part; complete below {@code roundEnd}
+     * @param keys of the dirty part; complete below {@code roundEnd}
      * @param roundEnd nothing at or above this offset is touched
      * @param producers active ones, by id
      */
     public Survivors(
-            OffsetMap last,
+            DirtyKeys keys,
             long roundEnd,
             Map<Long, ProducerEnd> producers,
             TransactionSweep sweep,
             long nowMs,
             long deleteRetentionMs) {
-        this.last = last;
+        this.keys = keys;
         this.roundEnd = roundEnd;
         this.producers = producers;
         this.sweep = sweep;
@@ -150,7 +150,7 @@ public final class Survivors {
         if (offset >= roundEnd) {
             return true;
         }
-        if (key == null || last.get(key) > offset) {
+        if (key == null || keys.lastOffset(key) > offset) {
             return false;
         }
         return hasValue || legacy || horizonMs < 0 || nowMs < horizonMs || !remove(offset);

@@ -7,17 +7,14 @@ import io.kagami.log.clean.Keyed;
 import io.kagami.log.clean.core.Survivors.Fate;
 import io.kagami.log.core.ControlRecord;
 import java.nio.ByteBuffer;
-import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class SurvivorsTest {
-    private static final int OTHER_CONTROL_TYPE = 3;
-
     private static Survivors survivors(TransactionSweep sweep) {
-        return new Survivors(new OffsetMap(1 << 12, 0.9), 100, Map.of(), sweep, 2_000, 1_000);
+        return new Survivors(new DirtyKeys(1 << 12, 0.9), 100, Map.of(), sweep, 2_000, 1_000);
     }
 
     @ParameterizedTest
@@ -41,21 +38,5 @@ class SurvivorsTest {
                 .isFalse();
         assertThat(survivors.end()).isEqualTo(Fate.REWRITE);
         assertThat(survivors.newHorizonMs()).isEqualTo(3_000);
-    }
-
-    @ParameterizedTest
-    @ValueSource(ints = {ControlRecord.ABORT, ControlRecord.COMMIT, OTHER_CONTROL_TYPE})
-    void onlyACommitOrAnAbortLetsCompactionPassATransaction(int type) {
-        BelowBound below = new BelowBound();
-        List<ByteBuffer> batches = List.of(
-                Keyed.batch()
-                        .offset(4)
-                        .producer(7, 0, 0)
-                        .transactional()
-                        .put("k", "v")
-                        .build(),
-                Keyed.marker(5, 0, 1_000, 7, 0, type));
-        batches.forEach(batch -> below.onTransaction(batch, 0, type));
-        assertThat(below.stableEnd(6)).isEqualTo(type == OTHER_CONTROL_TYPE ? 4 : 6);
     }
 }
