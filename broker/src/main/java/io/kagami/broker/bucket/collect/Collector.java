@@ -76,7 +76,7 @@ record Collector(ObjectStore store, String prefix, long intervalMs, long history
             for (Points.Pin pin : new Dependents(store, prefix).walk(foreign)) {
                 marks.add(pin.point(), pin.path());
             }
-            deletions.deleteData(prefix, floor, key -> key.round() > foreign.protectedRound && marks.lack(key));
+            deletions.deleteData(prefix, needed, floor, key -> key.round() > foreign.protectedRound && marks.lack(key));
             inherits |= marks.protectedRound >= 0 || !Set.of(prefix).containsAll(marks.prefixes);
         } while (needed.advance());
         if (!inherits) {

@@ -50,11 +50,17 @@ public final class Deletions {
 
     /** Deletes the selected packs, chunks and pages of a cluster below a round, and no foreign file. */
     public void deleteData(String prefix, long belowRound, Predicate<ObjectKey> selected) throws BucketException {
-        for (String after = ""; ; ) {
+        deleteData(prefix, new KeyWindow(KeyWindow.CAPACITY), belowRound, selected);
+    }
+
+    /** Lists only the window's range. */
+    void deleteData(String prefix, KeyWindow window, long belowRound, Predicate<ObjectKey> selected)
+            throws BucketException {
+        for (String after = window.listingStart(prefix); ; ) {
             List<String> batch = new ArrayList<>();
             store.list(ObjectKey.directory(prefix), after, entry -> {
                 Optional<ObjectKey> key = ObjectKey.parse(entry.key());
-                if (key.isPresent() && key.get().round() >= belowRound) {
+                if (key.isPresent() && (key.get().round() >= belowRound || window.endsBefore(key.get()))) {
                     return false;
                 }
                 key.filter(selected).ifPresent(any -> batch.add(entry.key()));

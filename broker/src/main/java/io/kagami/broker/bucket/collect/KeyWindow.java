@@ -1,11 +1,17 @@
 package io.kagami.broker.bucket.collect;
 
+import io.kagami.broker.bucket.store.BucketException;
+import io.kagami.broker.bucket.store.ObjectStore;
 import io.kagami.broker.metadata.core.ObjectKey;
 import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * A set of keys in bounded memory. It covers a range of their hashes, which narrows when the set overflows. The work must then be repeated for
- * the {@linkplain #advance next range}. A collision only makes a key seem present.
+ * the {@linkplain #advance next range}. The hashes rise with the rounds, as a listing does, so each range needs only its part of a listing. A
+ * collision only makes a key seem present.
  */
 final class KeyWindow {
     /** 8 MiB. */
@@ -17,7 +23,7 @@ final class KeyWindow {
     private long[] hashes = new long[4];
     private int count;
     private boolean sorted;
-    private long first = Long.MIN_VALUE;
+    private long first;
     private long last = Long.MAX_VALUE;
 
     KeyWindow(int capacity) {
@@ -80,7 +86,33 @@ final class KeyWindow {
         return true;
     }
 
+    /** Adds the range's objects of a cluster, and returns how many it has listed. */
+    long addListed(ObjectStore store, String prefix) throws BucketException {
+        AtomicLong listed = new AtomicLong();
+        store.list(ObjectKey.directory(prefix), listingStart(prefix), entry -> {
+            Optional<ObjectKey> key = ObjectKey.parse(entry.key());
+            key.ifPresent(this::add);
+            listed.incrementAndGet();
+            return key.filter(this::endsBefore).isEmpty();
+        });
+        return listed.get();
+    }
+
+    /** All keys of the range are listed after this path. */
+    String listingStart(String prefix) {
+        // A round may have been rounded up.
+        long round = (long) Math.nextDown(Float.intBitsToFloat((int) (first >>> Integer.SIZE)));
+        return first == 0 ? "" : ObjectKey.directory(prefix) + HexFormat.of().toHexDigits(round);
+    }
+
+    /** Whether no key of the range is listed from this one on. */
+    boolean endsBefore(ObjectKey key) {
+        return hash(key) >>> Integer.SIZE > last >>> Integer.SIZE;
+    }
+
+    /** The bits of a float keep the order of the rounds, however large they are, and leave half of the hash for the nonce. */
     private static long hash(ObjectKey key) {
-        return key.nonce() + key.round() * GOLDEN_RATIO;
+        long mixed = (key.nonce() + key.round() * GOLDEN_RATIO) * GOLDEN_RATIO;
+        return ((long) Float.floatToIntBits((float) key.round()) << Integer.SIZE) | (mixed >>> Integer.SIZE);
     }
 }

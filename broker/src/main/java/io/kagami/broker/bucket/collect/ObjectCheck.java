@@ -25,7 +25,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 
@@ -58,17 +57,13 @@ final class ObjectCheck {
     static long findMissing(ObjectStore store, String prefix, Map<PartitionId, BucketHead> heads, Listener listener)
             throws BucketException {
         KeyWindow listed = new KeyWindow(KeyWindow.CAPACITY);
-        AtomicLong count = new AtomicLong();
+        long count = 0;
         do {
             // A walk tells the prefixes of inherited objects, which are listed for the next one.
             Set<String> known = new HashSet<>(Set.of(prefix));
             for (Deque<String> due = new ArrayDeque<>(known); !due.isEmpty(); ) {
                 String current = due.remove();
-                store.list(ObjectKey.directory(current), "", entry -> {
-                    ObjectKey.parse(entry.key()).ifPresent(listed::add);
-                    count.incrementAndGet();
-                    return true;
-                });
+                count += listed.addListed(store, current);
                 Predicate<ObjectKey> unlisted = key -> {
                     if (known.add(key.prefix())) {
                         due.add(key.prefix());
@@ -78,7 +73,7 @@ final class ObjectCheck {
                 References.walk(store, heads, new Reading(store, unlisted, listener));
             }
         } while (listed.advance());
-        return count.get();
+        return count;
     }
 
     /** Reads and verifies what the heads use of the selected objects. */
