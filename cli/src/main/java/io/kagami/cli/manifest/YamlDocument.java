@@ -2,24 +2,27 @@ package io.kagami.cli.manifest;
 
 import io.kagami.protocol.config.ConfigText;
 import io.kagami.protocol.config.InvalidConfig;
-import java.io.StringReader;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.yaml.snakeyaml.LoaderOptions;
-import org.yaml.snakeyaml.Yaml;
+import org.yaml.snakeyaml.composer.Composer;
 import org.yaml.snakeyaml.error.Mark;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
 import org.yaml.snakeyaml.error.YAMLException;
+import org.yaml.snakeyaml.events.Event;
+import org.yaml.snakeyaml.events.NodeEvent;
 import org.yaml.snakeyaml.nodes.MappingNode;
 import org.yaml.snakeyaml.nodes.Node;
 import org.yaml.snakeyaml.nodes.NodeTuple;
 import org.yaml.snakeyaml.nodes.ScalarNode;
 import org.yaml.snakeyaml.nodes.SequenceNode;
 import org.yaml.snakeyaml.nodes.Tag;
+import org.yaml.snakeyaml.parser.ParserImpl;
 import org.yaml.snakeyaml.reader.StreamReader;
+import org.yaml.snakeyaml.resolver.Resolver;
 
 /**
  * Reads YAML as nodes and collects problems with their lines. No object is constructed, so {@code no} and {@code 010} stay text. The parser's
@@ -30,6 +33,12 @@ final class YamlDocument {
     private static final int ALIASES_MAX = 10_000;
     private static final int MERGE_DEPTH_MAX = 10;
     private static final int EXPANDED_CHARACTERS_MAX = 4 << 20;
+    /** The parser copies a word or a comment again for each further KiB of it. */
+    private static final int LINE_CHARACTERS_MAX = 1 << 20;
+    /** A node takes about 300 bytes, so millions of short ones would fill the heap. */
+    private static final int NODES_MAX = 200_000;
+
+    private static final String SHORTEN = "replace long lists with regexes, or split the file";
     private static final Set<Tag> TEXT_TAGS = Set.of(Tag.STR, Tag.INT, Tag.FLOAT, Tag.BOOL, Tag.TIMESTAMP, Tag.MERGE);
 
     private final String name;
@@ -41,13 +50,15 @@ final class YamlDocument {
     }
 
     Node parse(String text) {
-        requirePrintable(text);
+        requireReadableLines(text);
         LoaderOptions options = new LoaderOptions();
         options.setMaxAliasesForCollections(ALIASES_MAX);
         options.setCodePointLimit(EXPANDED_CHARACTERS_MAX);
         Node root = null;
         try {
-            for (Node document : new Yaml(options).composeAll(new StringReader(text))) {
+            Composer documents = new Composer(new CountingParser(text, options), new Resolver(), options);
+            while (documents.checkNode()) {
+                Node document = documents.getNode();
                 if (root == null || isNull(root)) {
                     root = document;
                 } else if (!isNull(document)) {
@@ -75,9 +86,30 @@ final class YamlDocument {
         return root;
     }
 
-    private void requirePrintable(String text) {
+    private final class CountingParser extends ParserImpl {
+        private int nodes;
+
+        CountingParser(String text, LoaderOptions options) {
+            super(new StreamReader(text), options);
+        }
+
+        @Override
+        public Event getEvent() {
+            Event event = super.getEvent();
+            if (event instanceof NodeEvent && ++nodes > NODES_MAX) {
+                throw new InvalidConfig(
+                        where(event.getStartMark()) + ": the file has over " + NODES_MAX + " values; " + SHORTEN);
+            }
+            return event;
+        }
+    }
+
+    private void requireReadableLines(String text) {
         List<String> lines = text.lines().toList();
         for (int i = 0; i < lines.size(); i++) {
+            if (lines.get(i).length() > LINE_CHARACTERS_MAX) {
+                throw new InvalidConfig(name + ":" + (i + 1) + ": the line is longer than 1 MiB; " + SHORTEN);
+            }
             if (!lines.get(i).codePoints().allMatch(StreamReader::isPrintable)) {
                 throw new InvalidConfig(name + ":" + (i + 1)
                         + ": the line has a control character; remove it, and save the file as UTF-8");

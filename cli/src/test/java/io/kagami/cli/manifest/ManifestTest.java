@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kagami.protocol.config.InvalidConfig;
 import io.kagami.protocol.config.TextFile;
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -28,8 +29,7 @@ class ManifestTest {
     @ParameterizedTest
     @ValueSource(strings = {"UTF-8", "UTF-16LE"})
     void aFileAsPeopleWriteIt(String charset, @TempDir Path dir) throws IOException {
-        String text =
-                """
+        String text = """
                 \ufeff# Production
                 ---
                 x-common: &common {fetch.min.bytes: 010, salvage: true}
@@ -49,7 +49,7 @@ class ManifestTest {
                         password="${env:P}";
                 ---
                 """;
-        Path file = Files.write(dir.resolve("f"), text.replace("\n", "\r\n").getBytes(charset));
+        Path file = Files.write(dir.resolve("f"), text.replace("\n", "\r\n").getBytes(Charset.forName(charset)));
         ManifestReader.Mirror mirror =
                 ManifestReader.read(TextFile.read(file), "f").get(0);
 
@@ -156,5 +156,25 @@ class ManifestTest {
     @Test
     void aClusterWithoutMirrorsGivesAValidFile() {
         assertThat(ManifestReader.read(ManifestWriter.write(Map.of()), "f")).isEmpty();
+    }
+
+    @Test
+    void aLongListIsReadAndAHugeOneIsRefusedWhereItReachesTheLimit() {
+        String list = HEAD + "  topics:\n";
+        assertThat(values(ManifestReader.read(list + "  - t\n".repeat(20_000), "f")
+                                .getFirst())
+                        .get("topics.include"))
+                .hasSize(39_999);
+        assertThatThrownBy(() -> ManifestReader.read(
+                        HEAD + "  topics: [\n" + ("t,".repeat(50_000) + "\n").repeat(40) + "]", "f"))
+                .isInstanceOf(InvalidConfig.class)
+                .hasMessageStartingWith("f:8: ");
+    }
+
+    @Test
+    void aHugeWordIsRefusedWithItsLine() {
+        assertThatThrownBy(() -> ManifestReader.read(HEAD + "  topics: " + "t,".repeat(2_000_000), "f"))
+                .isInstanceOf(InvalidConfig.class)
+                .hasMessageStartingWith("f:4: ");
     }
 }
