@@ -262,9 +262,12 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
     private void checkTimeouts() {
         InFlight first = inFlight.peek();
         if (first != null && Platform.nanoTime() - first.deadlineNanos() >= 0) {
+            String remedy = first.apiKey() == ApiMessageType.API_VERSIONS.apiKey()
+                    ? ConnectionFaults.TIMEOUT_REMEDY
+                    : ConnectionFaults.SLOW_REMEDY;
             close(
                     "no response to " + Messages.nameOf(first.apiKey()) + " within "
-                            + timeout(first.apiKey()).toMillis() + " ms: timed out. " + ConnectionFaults.TIMEOUT_REMEDY,
+                            + timeout(first.apiKey()).toMillis() + " ms: timed out. " + remedy,
                     null);
         } else if (!held.isEmpty()) {
             if (Platform.nanoTime() - held.peek().entry().deadlineNanos() >= 0) {
