@@ -33,6 +33,7 @@ import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -43,7 +44,9 @@ public final class Verification {
     /** The server may wait for the mirror's coordinator and for a round of each sync. */
     public static final Duration REQUEST_TIME = Duration.ofSeconds(150);
 
+    /** For each leader, which takes eight at once from all clients. */
     private static final int IN_FLIGHT_MAX = 4;
+
     private static final int CHUNK_BYTES_MAX = 4 << 20;
     private static final int CHUNK_BYTES_MIN = 16 << 10;
     private static final long RETRY_MS = 500;
@@ -60,7 +63,9 @@ public final class Verification {
     private final Consumer<String> warnings;
     private final Consumer<Progress> onProgress;
     private final long startNanos = Platform.nanoTime();
-    private final Deque<PartitionProgress> ready = new ArrayDeque<>();
+    /** By leader, so that a larger cluster verifies more partitions at once. */
+    private final Map<Integer, Lane> lanes = new TreeMap<>();
+
     private final Queue<Delayed> delayed = new PriorityQueue<>(Comparator.comparingLong(Delayed::untilMs));
     /** Guarded by itself. It holds at most one outcome per request in flight. */
     private final Queue<Outcome> outcomes = new ArrayDeque<>();
@@ -84,7 +89,13 @@ public final class Verification {
 
     private record Delayed(PartitionProgress partition, long untilMs) {}
 
-    private record Outcome(PartitionProgress partition, int requestedBytes, VerifyMirrorRecordsResponse response) {}
+    private static final class Lane {
+        private final Deque<PartitionProgress> ready = new ArrayDeque<>();
+        private int inFlight;
+    }
+
+    private record Outcome(
+            Lane lane, PartitionProgress partition, int requestedBytes, VerifyMirrorRecordsResponse response) {}
 
     public Verification(Wire wire, VerifyScope scope, Consumer<String> warnings, Consumer<Progress> onProgress) {
         this.wire = wire;
@@ -113,7 +124,9 @@ public final class Verification {
                 .filter(this::isDenied)
                 .forEach(partition -> partition.giveUp(
                         "finding its leader needs DESCRIBE on the topic; grant it with the acls add command"));
-        partitions.stream().filter(partition -> !partition.isDone()).forEach(ready::add);
+        partitions.stream()
+                .filter(partition -> !partition.isDone())
+                .forEach(partition -> ready(partition).add(partition));
         List<MirrorFinding> findings = new ArrayList<>(topics.findings());
         try {
             findings.addAll(readLedger());
@@ -121,7 +134,7 @@ public final class Verification {
             findings.add(FindingKind.LEDGER.of(Severity.UNKNOWN, StatusCode.LOSSES_UNKNOWN.of(e.getMessage())));
         }
         advancedAtMs = nowMs();
-        while (inFlight > 0 || !ready.isEmpty() || !delayed.isEmpty()) {
+        while (inFlight > 0 || lanes.values().stream().anyMatch(lane -> !lane.ready.isEmpty()) || !delayed.isEmpty()) {
             if (nowMs() - advancedAtMs > PATIENCE_MS && inFlight == 0) {
                 partitions.stream()
                         .filter(partition -> !partition.isDone())
@@ -185,25 +198,35 @@ public final class Verification {
                 .toList();
     }
 
+    private Deque<PartitionProgress> ready(PartitionProgress partition) {
+        return lanes.computeIfAbsent(leader(partition.range()), leader -> new Lane()).ready;
+    }
+
     private void sendDue() {
         while (!delayed.isEmpty() && delayed.peek().untilMs() <= nowMs()) {
-            ready.add(delayed.remove().partition());
+            PartitionProgress partition = delayed.remove().partition();
+            ready(partition).add(partition);
         }
-        while (inFlight < IN_FLIGHT_MAX
-                && !ready.isEmpty()
-                && admitAtMs <= nowMs()
-                && nowMs() - advancedAtMs <= PATIENCE_MS) {
-            send(ready.remove());
+        for (Lane lane : lanes.values()) {
+            while (lane.inFlight < IN_FLIGHT_MAX
+                    && !lane.ready.isEmpty()
+                    && admitAtMs <= nowMs()
+                    && nowMs() - advancedAtMs <= PATIENCE_MS) {
+                send(lane);
+            }
         }
     }
 
-    private void send(PartitionProgress partition) {
+    private void send(Lane lane) {
+        PartitionProgress partition = lane.ready.remove();
         int leader = leader(partition.range());
         int requested = chunkBytes;
         inFlight++;
+        lane.inFlight++;
         admitAtMs = Math.max(admitAtMs, (double) nowMs() - TICK_MS) + costMs(requested);
         if (leader < 0) {
             deliver(new Outcome(
+                    lane,
                     partition,
                     requested,
                     VerifyMirrorRecordsResponse.failed(
@@ -216,7 +239,7 @@ public final class Verification {
                 .exceptionally(failure -> VerifyMirrorRecordsResponse.failed(
                         Errors.NETWORK_EXCEPTION.code(),
                         "broker " + leader + " did not respond: " + Causes.rootMessage(failure)))
-                .thenAccept(response -> deliver(new Outcome(partition, requested, response)));
+                .thenAccept(response -> deliver(new Outcome(lane, partition, requested, response)));
     }
 
     private static VerifyMirrorRecordsResponse body(Reply reply) {
@@ -272,6 +295,7 @@ public final class Verification {
             return;
         }
         inFlight--;
+        outcome.lane().inFlight--;
         VerifyMirrorRecordsResponse response = outcome.response();
         admitAtMs += costMs(response.bytes() - outcome.requestedBytes());
         if (response.errorCode() != 0) {
@@ -292,7 +316,7 @@ public final class Verification {
             return;
         }
         if (advanced) {
-            ready.addFirst(partition);
+            ready(partition).addFirst(partition);
         } else {
             // A quota delays in proportion to the excess, and the mirror shares it.
             chunkBytes = Math.max(CHUNK_BYTES_MIN, chunkBytes / 2);
