@@ -99,15 +99,15 @@ public final class CoordinatorGroups {
     private record Standings(Map<String, Standing> groups) {}
 
     private static Standings ofShard(GroupShard shard, Set<String> topics, ClusterImage image) {
-        Set<String> pushed = topics.stream()
-                .map(image.topics()::get)
-                .filter(topic -> topic != null && topic.role().isPushed())
-                .map(TopicImage::name)
-                .collect(Collectors.toSet());
         Map<String, Standing> groups = new HashMap<>();
         for (String group : shard.groupIds()) {
             Standing standing = ofTopics(shard, group, topics);
             if (!standing.offsets().isEmpty() || !standing.subscribed().isEmpty()) {
+                Set<String> pushed = standing.offsets().keySet().stream()
+                        .map(at -> image.topics().get(at.topic()))
+                        .filter(topic -> topic != null && topic.role().isPushed())
+                        .map(TopicImage::name)
+                        .collect(Collectors.toSet());
                 groups.put(
                         group,
                         pushed.isEmpty()
@@ -154,15 +154,18 @@ public final class CoordinatorGroups {
 
     /** Completes when the removal is on disk, so that no successor knows the members. */
     public CompletionStage<Void> evict(int shardId, String group) {
-        return on(shardId, host -> host.change(
-                        LeaveGroupResponseData.class, (shard, token, now) -> shard.onEviction(token, group, now))
-                .thenCompose(reply -> {
-                    if (reply.errorCode() != 0) {
-                        throw new ShardUnavailable(
-                                Errors.forCode(reply.errorCode()), "the members could not be removed");
-                    }
-                    return host.force();
-                }));
+        return on(
+                shardId,
+                host -> host.change(
+                                LeaveGroupResponseData.class,
+                                (shard, token, now) -> shard.onEviction(token, group, now))
+                        .thenCompose(reply -> {
+                            if (reply.errorCode() != 0) {
+                                throw new ShardUnavailable(
+                                        Errors.forCode(reply.errorCode()), "the members could not be removed");
+                            }
+                            return host.force();
+                        }));
     }
 
     public CompletionStage<Boolean> hasOpenCommit(int shardId, String group) {
@@ -175,8 +178,9 @@ public final class CoordinatorGroups {
 
     /** Stores the shard's committed offsets again, after its log has lost records. */
     public CompletionStage<Void> rewrite(int shardId) {
-        return on(shardId, host -> host.change(Errors.class, GroupShard::onRewrite)
-                .thenCompose(error -> {
+        return on(
+                shardId,
+                host -> host.change(Errors.class, GroupShard::onRewrite).thenCompose(error -> {
                     if (error != Errors.NONE) {
                         throw new ShardUnavailable(error, "the committed offsets could not be stored again");
                     }
@@ -238,16 +242,17 @@ public final class CoordinatorGroups {
 
     private static Set<PartitionName> applied(String group, OffsetCommitResponseData reply) {
         Set<PartitionName> applied = new HashSet<>();
-        reply.topics().forEach(topic -> topic.partitions().forEach(row -> {
-            Errors error = Errors.forCode(row.errorCode());
-            if (error != Errors.NONE) {
-                throw new Refused(
-                        error.code(),
-                        "the offset of group " + Printable.of(group) + " for " + topic.name() + "-"
-                                + row.partitionIndex() + " was not stored: " + error.name() + hint(error));
-            }
-            applied.add(new PartitionName(topic.name(), row.partitionIndex()));
-        }));
+        reply.topics()
+                .forEach(topic -> topic.partitions().forEach(row -> {
+                    Errors error = Errors.forCode(row.errorCode());
+                    if (error != Errors.NONE) {
+                        throw new Refused(
+                                error.code(),
+                                "the offset of group " + Printable.of(group) + " for " + topic.name() + "-"
+                                        + row.partitionIndex() + " was not stored: " + error.name() + hint(error));
+                    }
+                    applied.add(new PartitionName(topic.name(), row.partitionIndex()));
+                }));
         return applied;
     }
 
