@@ -455,6 +455,11 @@ final class PartitionAudit {
         return batch.header().isControlBatch() && origin(batch) == null;
     }
 
+    private boolean isOwnReservation(Stored batch) {
+        return origin(batch) == null
+                && SchemaIds.isReservation(RecordBatches.of(batch.records().buffer()).getFirst());
+    }
+
     /** Compaction removes such a batch, so the next alignment must copy it again. */
     private boolean isAbortedByStop(Stored batch, List<Stored> log) {
         return abortMarker(batch.header(), log).filter(this::isOwnMarker).isPresent();
@@ -484,13 +489,15 @@ final class PartitionAudit {
                 .mapToLong(batch -> Math.max(from, batch.base()))
                 .findFirst()
                 .orElse(from);
-        boolean salvaged = entries.stream()
-                .anyMatch(entry ->
-                        entry.firstOffset() <= first && entry.lastOffset() >= last && entry.salvaged() != null);
         boolean markersOnly =
                 gone.stream().allMatch(batch -> isOwnMarker(batch) || (compacted && isAbortedByStop(batch, gone)));
+        boolean ofStop = markersOnly || gone.stream().allMatch(batch -> isOwnMarker(batch) || isOwnReservation(batch));
+        boolean recorded = entries.stream()
+                .anyMatch(entry -> entry.firstOffset() <= first
+                        && entry.lastOffset() >= last
+                        && (ofStop || entry.salvaged() != null));
         require(
-                gap || salvaged,
+                gap || recorded,
                 Invariant.NO_UNASKED_TRUNCATION,
                 () -> "lost " + gone + " without a ledger entry and a salvage file: " + entries);
         require(

@@ -185,6 +185,19 @@ class RestoreTest {
     }
 
     @Test
+    void onlyALogThatApplicationsHaveWrittenGetsAKeptRange() {
+        simulate(Map.of(), () -> {
+            restore();
+            assertThat(world.auditor.image().topicIndex().keptRanges()).isEmpty();
+
+            ok(world.operator.stop("t0"));
+            world.applications.produce("t0", 0);
+            restore();
+            assertThat(world.auditor.image().topicIndex().keptRanges()).hasSize(1);
+        });
+    }
+
+    @Test
     void aCompactedLogIsCopiedAgainOnlyIfItCanDiffer() {
         simulate(COMPACTED, () -> {
             assertThat(restore()).isEmpty();

@@ -52,7 +52,7 @@ final class LogTruncator {
      * @param allReplicas whether to wait for out-of-sync replicas too
      * @param mistake gets a ledger entry of its own, with the same salvage file
      * @param readBy for a retention gap, the application that had read its records before it purged them
-     * @param salvages false if the source's deletion of the removed records was an ordinary purge
+     * @param salvages false if the source's deletion of the removed records was an ordinary purge, or if only a stop has written them
      */
     record Plan(
             Removal removal,
@@ -66,6 +66,10 @@ final class LogTruncator {
             boolean salvages) {
         Plan(Removal removal, Extent reported, long mark, long rewindTo, String why, boolean allReplicas) {
             this(removal, reported, mark, rewindTo, why, allReplicas, Optional.empty(), Map.of(), true);
+        }
+
+        Plan withoutSalvage() {
+            return new Plan(removal, reported, mark, rewindTo, why, allReplicas, mistake, readBy, false);
         }
 
         Kind kind() {

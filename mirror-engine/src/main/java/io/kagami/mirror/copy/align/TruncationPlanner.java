@@ -135,7 +135,8 @@ final class TruncationPlanner {
                 : "truncated to the last offset in common with the source, to "
                         + (mirror.isRestoring(part.id().topic()) ? "undo a failover" : "resume mirroring");
         LogTruncator.Plan plan = tail(Reason.RESUMED_MIRRORING, command(part), at, common.end(), why, false);
-        runTail(part, current, plan, common, then);
+        // A kept range is a replicated log of its own, so a drill would otherwise double the partitions.
+        runTail(part, current, onlyControlRecords ? plan.withoutSalvage() : plan, common, then);
     }
 
     /** Moves an empty log back to the source's log start. Nothing shows that the offsets have other records now, so no group is rewound. */
@@ -267,8 +268,11 @@ final class TruncationPlanner {
 
     void run(PartitionAlignment part, BooleanSupplier current, LogTruncator.Plan plan, Runnable then) {
         Consumer<Throwable> broken = failure -> fail(part, failure);
-        guard.check(part, current, () -> truncator.run(part, plan, current, then, broken), why -> part.owner()
-                .failed(why));
+        guard.check(
+                part,
+                current,
+                () -> truncator.run(part, plan, current, then, broken),
+                why -> part.owner().failed(why));
     }
 
     static void fail(PartitionAlignment part, Throwable failure) {
