@@ -78,6 +78,8 @@ public final class MirrorFixture {
     /** Of every local topic. */
     public final Map<String, String> overrides = new HashMap<>();
 
+    public boolean hostsReplicas = true;
+
     public final Set<Feature> missingFeatures = new HashSet<>();
     public final Map<String, Function<Object[], Object>> cluster = new HashMap<>();
     public final Map<String, Function<Object[], Object>> local = new HashMap<>();
@@ -113,6 +115,8 @@ public final class MirrorFixture {
                         any -> List.of(),
                         "electedEpoch",
                         any -> 0,
+                        "hostsReplicaOf",
+                        any -> hostsReplicas,
                         "released",
                         any -> false,
                         "catchUp",

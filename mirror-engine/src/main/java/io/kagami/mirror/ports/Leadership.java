@@ -3,6 +3,7 @@ package io.kagami.mirror.ports;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import org.apache.kafka.common.Uuid;
 
 /** Which node does which part of a mirror's work, according to this node's metadata. Any thread, nothing blocks. */
 public interface Leadership {
@@ -15,6 +16,9 @@ public interface Leadership {
     List<Integer> otherBrokers();
 
     int leader(MirrorPartition partition);
+
+    /** Whether a partition of the topic is assigned to this node. */
+    boolean hostsReplicaOf(Uuid topicId);
 
     /** The leader epoch at which this node was elected, which a mirror's epoch bumps do not change; {@link #NONE} if it does not lead. */
     int electedEpoch(MirrorPartition partition);

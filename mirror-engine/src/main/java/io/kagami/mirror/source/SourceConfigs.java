@@ -30,8 +30,10 @@ public final class SourceConfigs {
     private final SourceCluster source;
     private final Map<String, LastRead> results = new HashMap<>();
 
-    /** Consecutive topics usually have equal configs, and then share one instance. */
-    private EffectiveConfigs previous;
+    /** Consecutive topics usually have equal configs, which are then parsed once and share one instance. */
+    private Parsed previous;
+
+    private record Parsed(List<ConfigEntry> entries, EffectiveConfigs configs, StartOffsets starts) {}
 
     private record LastRead(Optional<EffectiveConfigs> configs, StartOffsets starts, boolean denied, long atMs) {}
 
@@ -146,12 +148,9 @@ public final class SourceConfigs {
         source.faults().onResponse(AclOperation.DESCRIBE_CONFIGS, topic, result.errorCode());
         long nowMs = mirror.executor().elapsedMs();
         if (error == Errors.NONE) {
-            Map<String, String> values = ConfigEntry.values(result.value());
-            EffectiveConfigs read = EffectiveConfigs.of(values, ConfigEntry.topicOverrides(result.value()));
-            EffectiveConfigs configs = read.equals(previous) ? previous : read;
-            previous = configs;
-            found.configs().put(topic, configs);
-            LastRead now = new LastRead(Optional.of(configs), StartOffsets.of(values), false, nowMs);
+            Parsed read = parse(result.value());
+            found.configs().put(topic, read.configs());
+            LastRead now = new LastRead(Optional.of(read.configs()), read.starts(), false, nowMs);
             (now.configs().equals(last(topic)) ? results : changed).put(topic, now);
         } else {
             found.problems()
@@ -161,6 +160,18 @@ public final class SourceConfigs {
                     topic,
                     new LastRead(last(topic), startOffsets(topic), error == Errors.TOPIC_AUTHORIZATION_FAILED, nowMs));
         }
+    }
+
+    private Parsed parse(List<ConfigEntry> entries) {
+        if (previous == null || !previous.entries().equals(entries)) {
+            Map<String, String> values = ConfigEntry.values(entries);
+            EffectiveConfigs read = EffectiveConfigs.of(values, ConfigEntry.topicOverrides(entries));
+            previous = new Parsed(
+                    entries,
+                    previous != null && read.equals(previous.configs()) ? previous.configs() : read,
+                    StartOffsets.of(values));
+        }
+        return previous;
     }
 
     private static Problem unreadable(String topic, String reason) {

@@ -12,6 +12,8 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.Uuid;
 
 /** The roles according to the metadata. A mirror's coordinator is the leader of the partition of {@code __mirror_state} that its name hashes to. */
 public record ClusterLeadership(Cluster cluster, CurrentImage currentImage) implements Leadership {
@@ -48,6 +50,15 @@ public record ClusterLeadership(Cluster cluster, CurrentImage currentImage) impl
     @Override
     public int leader(MirrorPartition partition) {
         return image(partition).map(this::leaderOf).orElse(NONE);
+    }
+
+    @Override
+    public boolean hostsReplicaOf(Uuid topicId) {
+        return cluster.image()
+                .topic(topicId)
+                .filter(topic -> IntStream.range(0, topic.partitions())
+                        .anyMatch(partition -> topic.partition(partition).hostedBy(self())))
+                .isPresent();
     }
 
     @Override

@@ -104,10 +104,12 @@ public final class ConfigSync {
     private final Supplier<List<TopicDelta>> deltas;
     private final HoldReview review;
     private final HarmlessChanges harmless;
+    private final ForeignTopics foreign;
 
     public ConfigSync(MirrorContext mirror, SourceCluster source, PartitionLeaders leaders) {
         this.review = new HoldReview(mirror, source, leaders);
         this.harmless = new HarmlessChanges(mirror, source, leaders);
+        this.foreign = new ForeignTopics(mirror);
         this.mirror = mirror;
         this.deltas = mirror.cluster().topicDeltas(mirror.name());
         this.configs = new SourceConfigs(mirror, source);
@@ -374,6 +376,9 @@ public final class ConfigSync {
         if (names.size() > FEW_TOPICS && !seen.isEmpty() && timer.tryPartial()) {
             all.stream().filter(seen::contains).forEach(topic -> names.remove(topic.name()));
         }
+        if (!coordinating) {
+            names.removeAll(foreign.skipped());
+        }
         seen = all;
         return new Round(active, List.copyOf(names)).run();
     }
@@ -409,6 +414,7 @@ public final class ConfigSync {
                     })
                     .thenCompose(found -> {
                         troubles.addAll(found.problems());
+                        foreign.onRead(coordinating ? Set.of() : found.configs().keySet());
                         return alterEach(
                                         toRead,
                                         topic -> decide(topic, found.configs().get(topic)))
@@ -630,13 +636,16 @@ public final class ConfigSync {
                     reverted(inputs));
         }
 
-        private void gateCleaning(String topic, Assessment assessment) {
+        /** @param compared false if this round has left the topic out, which must not count as a comparison */
+        private void gateCleaning(String topic, Assessment assessment, boolean compared) {
             if (assessment.cleaning().isPresent()) {
                 Map<String, String> values = assessment.cleaning().get();
                 if (coordinating) {
                     cleaningValues.put(topic, values);
                 }
-                mirror.cluster().configs().allowCleaning(topic, values);
+                if (compared) {
+                    mirror.cluster().configs().allowCleaning(topic, values);
+                }
             } else {
                 mirror.cluster().configs().suspendCleaning(topic);
             }
@@ -647,12 +656,13 @@ public final class ConfigSync {
             int held = 0;
             int reverted = 0;
             Map<Inputs, Assessment> known = new HashMap<>();
+            Set<String> compared = new HashSet<>(toRead);
             List<String> heldFirst = new ArrayList<>();
             List<String> others = new ArrayList<>();
             for (String topic : topics) {
                 if (isActive(topic)) {
                     Assessment assessment = known.computeIfAbsent(inputs(topic), this::assess);
-                    gateCleaning(topic, assessment);
+                    gateCleaning(topic, assessment, compared.contains(topic));
                     int count = assessment.held();
                     held += count;
                     reverted += assessment.reverted().any() ? 1 : 0;
