@@ -8,7 +8,6 @@ import io.kagami.mirror.copy.start.Discovery;
 import io.kagami.mirror.copy.start.LaterTopics;
 import io.kagami.mirror.copy.start.VendorTopics;
 import io.kagami.mirror.core.OperationRequest;
-import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.TopicSelector;
@@ -18,7 +17,6 @@ import io.kagami.mirror.failover.stop.Defects;
 import io.kagami.mirror.failover.stop.FailoverOptions;
 import io.kagami.mirror.failover.stop.Upstream;
 import io.kagami.mirror.failover.tail.TailWatch;
-import io.kagami.mirror.inspect.core.FailoverLag;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.operation.TopicSelection;
@@ -27,13 +25,11 @@ import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.ports.LossLedger.Wait;
-import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.push.coordinator.Pushes;
 import io.kagami.mirror.source.SourceAbilities;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceKey;
 import io.kagami.mirror.status.Findings;
-import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.sync.Syncs;
 import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
@@ -48,12 +44,9 @@ import io.kagami.protocol.status.CutStatus;
 import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
-import io.kagami.protocol.status.TopicSummary;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
-import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -64,7 +57,6 @@ import java.util.stream.Stream;
 
 /** One check of whether a mirror is ready for a failover. An error is a reason why it is not. Used on the mirror's loop only. */
 public final class ReadinessCheck {
-    private static final long POLL_MARGIN_MS = 1_000;
     private static final long SOURCE_TIMEOUT_MS = 10_000;
     /** A cut is never quite current, so this age is accepted also with a lower limit on the lag. */
     private static final long CUT_AGE_MS = 5_000;
@@ -263,7 +255,13 @@ public final class ReadinessCheck {
     private CompletableFuture<CheckClusterMirrorResponse> assess(StatusSnapshot statuses) {
         FailoverOptions options =
                 FailoverOptions.of(mirror.config().failover().applyTo(OperationRequest.stop("", request, 0)));
-        return assessor.forecast(active, statuses, options).thenApply(forecast -> result(statuses, forecast));
+        return assessor.forecast(active, statuses, options).thenCompose(forecast -> {
+            checkIdentities(statuses, forecast);
+            PartitionChecks partitions = new PartitionChecks(mirror, source, descriptions, defects, statuses, maxLagMs);
+            return mirror.flow()
+                    .inSlices(active, partitions::check)
+                    .thenApply(checked -> result(statuses, forecast, partitions));
+        });
     }
 
     /** Adds the refusals that no other finding explains, and the risks. The findings about states and replicas name the stalls. */
@@ -356,8 +354,8 @@ public final class ReadinessCheck {
         }
     }
 
-    private CheckClusterMirrorResponse result(StatusSnapshot statuses, Assessor.Forecast forecast) {
-        checkIdentities(statuses, forecast);
+    private CheckClusterMirrorResponse result(
+            StatusSnapshot statuses, Assessor.Forecast forecast, PartitionChecks partitions) {
         selection
                 .refused()
                 .forEach(result -> findings.add(Findings.refused(Severity.ERROR, FindingKind.NO_MATCH, result)));
@@ -368,7 +366,8 @@ public final class ReadinessCheck {
         checkPushesAndUndos();
         findings.addAll(tails.findings(stopped(), compared));
         statuses.notes().forEach(note -> add(Severity.WARNING, FindingKind.SOURCE, note));
-        long lagMs = checkPartitions(statuses);
+        findings.addAll(partitions.findings());
+        long lagMs = partitions.lagMs();
         Upstream.Verdict chain = upstream.judge(Set.copyOf(names()), Math.max(0, maxLagMs - Math.max(0, lagMs)));
         findings.addAll(chain.findings());
         List<Notice> problems = syncs.problems(names());
@@ -422,64 +421,6 @@ public final class ReadinessCheck {
                     .filter(remark -> !(isPartial() && remark.is(StatusCode.CUT_OMITS_TOPICS)))
                     .forEach(remark -> add(cut.isProven() ? Severity.WARNING : severity, FindingKind.CUT, remark));
         }
-    }
-
-    /** Returns the largest lag, or -1 if one is unknown. */
-    private long checkPartitions(StatusSnapshot statuses) {
-        Map<PartitionName, PartitionStatus> reported = statuses.byPartition();
-        Findings states = new Findings();
-        Findings lags = new Findings();
-        LongSummaryStatistics lagsMs = new LongSummaryStatistics();
-        for (LocalTopic topic : worstFirst(reported)) {
-            for (PartitionStatus part : partitions(topic, reported)) {
-                MirrorPartition id = part.id();
-                long lag = part.fetch().lag();
-                long lagMs = FailoverLag.lagMs(
-                        lag,
-                        part.fetch().completeAtMs(),
-                        mirror.executor().nowMs(),
-                        2L * mirror.config().fetch().waitMs() + POLL_MARGIN_MS);
-                lagsMs.accept(lagMs);
-                if (part.reportedPhase() != Phase.MIRRORING
-                        || part.log().isEmpty()
-                        || (lag < 0 && mirror.cluster().lacksSpace(id))) {
-                    states.add(
-                            StatusCode.PARTITION_STATE.of(part.stateName()).with("details", part.text()),
-                            id.toString());
-                } else {
-                    String figures = lag < 0
-                            ? ""
-                            : " (" + lag + " records"
-                                    + (lagMs < 0 ? "" : String.format(Locale.ROOT, ", %.1f s", lagMs / 1000.0)) + ")";
-                    String stall = part.stall().map(Notice::text).orElse(null);
-                    FailoverLag.problem(lag, lagMs, maxLagMs)
-                            .ifPresent(problem -> lags.add(problem.with("stall", stall), id + figures));
-                }
-            }
-            defects.findings(topic.name(), statuses)
-                    .forEach(notice -> findings.add(FindingKind.RECORDS.of(Severity.ERROR, topic.name(), notice)));
-            int onSource = source.partitions(topic.name());
-            if (onSource > topic.partitions()) {
-                Notice counts = StatusCode.PARTITION_COUNT.of(onSource, topic.partitions());
-                findings.add(FindingKind.NOT_MIRRORED.of(Severity.ERROR, topic.name(), counts));
-            }
-        }
-        findings.addAll(states.as(Severity.ERROR, FindingKind.STATE));
-        findings.addAll(lags.as(Severity.ERROR, FindingKind.LAG));
-        return lagsMs.getCount() == 0 || lagsMs.getMin() < 0 ? -1 : lagsMs.getMax();
-    }
-
-    /** A finding names only its first few subjects, so they must be those that describe lists first. */
-    private List<LocalTopic> worstFirst(Map<PartitionName, PartitionStatus> reported) {
-        Map<TopicSummary, LocalTopic> ranked = new TreeMap<>(TopicSummary.WORST_FIRST);
-        active.forEach(topic -> ranked.put(descriptions.summary(topic, partitions(topic, reported)), topic));
-        return List.copyOf(ranked.values());
-    }
-
-    private List<PartitionStatus> partitions(LocalTopic topic, Map<PartitionName, PartitionStatus> reported) {
-        return mirror.partitionsOf(topic).stream()
-                .map(id -> reported.getOrDefault(id.at(), PartitionStatus.unknown(id, "no leader has loaded it")))
-                .toList();
     }
 
     private void checkSync(MirrorSync sync) {

@@ -7,6 +7,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -17,6 +18,8 @@ import java.util.function.Supplier;
  */
 public record Flow(MirrorExecutor loop) {
     public static final long RETRY_MS = 500;
+
+    static final int SLICE_ITEMS = 200;
 
     /** Takes the stage's outcome to a later task of the loop. */
     public <T> CompletableFuture<T> on(CompletionStage<T> stage) {
@@ -82,6 +85,22 @@ public record Flow(MirrorExecutor loop) {
                         : delay(pauseMs)
                                 .thenCompose(later ->
                                         retry(deadlineMs - loop.elapsedMs(), Math.min(RETRY_MS, 2 * pauseMs), step)));
+    }
+
+    /**
+     * For work on each of many topics, which in one task would hold up the fetches. Other tasks run between the slices, and after the last of several.
+     * A single slice runs within this call.
+     */
+    public <T> CompletableFuture<Void> inSlices(List<T> items, Consumer<T> work) {
+        if (items.size() <= SLICE_ITEMS) {
+            return attempt(() -> Stages.after(() -> items.forEach(work)));
+        }
+        return iterate(0, from -> from == items.size(), from -> {
+                    int to = Math.min(items.size(), from + SLICE_ITEMS);
+                    items.subList(from, to).forEach(work);
+                    return CompletableFuture.completedFuture(to);
+                })
+                .thenApply(end -> null);
     }
 
     /** See {@link Pacer#each}. The tasks may complete on any thread. */

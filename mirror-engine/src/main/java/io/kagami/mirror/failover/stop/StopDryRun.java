@@ -156,8 +156,9 @@ final class StopDryRun {
                 .toList();
         return names.isEmpty()
                 ? CompletableFuture.completedFuture(false)
-                : leaders.forwardStatuses(names).thenApply(statuses -> statuses.stream()
-                        .anyMatch(status -> status.writers().directAgoMs() < Drain.STILL_MS));
+                : leaders.forwardStatuses(names)
+                        .thenApply(statuses -> statuses.stream()
+                                .anyMatch(status -> status.writers().directAgoMs() < Drain.STILL_MS));
     }
 
     private CompletableFuture<Void> readSource() {
@@ -199,18 +200,20 @@ final class StopDryRun {
             stop.chooseMode(forecast.assessment());
             return syncs.groupsAtStop()
                     .find(forecast.assessment().names(), stop.options().kind())
-                    .thenAcceptBoth(
+                    .thenCombine(
                             assessor.gaps()
                                     .addDefault(
                                             forecast.assessment(), stop.options(), CompletableFuture::completedFuture),
                             (findings, gapped) -> finish(
                                     new Assessor.Forecast(gapped, forecast.stalls(), forecast.offsets()),
                                     known,
-                                    findings));
+                                    findings))
+                    .thenCompose(finished -> finished);
         });
     }
 
-    private void finish(Assessor.Forecast forecast, StatusSnapshot statuses, GroupsAtStop.Findings findings) {
+    private CompletableFuture<Void> finish(
+            Assessor.Forecast forecast, StatusSnapshot statuses, GroupsAtStop.Findings findings) {
         Assessment assessment = forecast.assessment();
         assessment.refusals().forEach(stop::refuse);
         ForwardReport.unconfirmed(forwards, assessment.names()).forEach(stop.operation()::warn);
@@ -228,7 +231,7 @@ final class StopDryRun {
                             .toList())
                     .forEach((name, tie) -> delays.put(name, List.of(StatusCode.DRAIN_BLOCKED.of(tie.cause()))));
         }
-        for (LocalTopic topic : assessment.admitted()) {
+        CompletableFuture<Void> added = flow.inSlices(assessment.admitted(), topic -> {
             ForwardReport forwarded = forwards.get(topic.name());
             List<Notice> first = new ArrayList<>();
             Optional.ofNullable(forecast.stalls().get(topic.name())).ifPresent(first::add);
@@ -246,13 +249,15 @@ final class StopDryRun {
                     forecast(topic, statuses, forecast),
                     assessment.gaps().forecast(topic.name()),
                     forwarded));
-        }
-        if (!assessment.admitted().isEmpty()) {
-            syncs.accessDifferences().forEach(stop.operation()::warn);
-        }
-        findings.warnings().forEach(stop.operation()::warn);
-        forecast.warnings().forEach(stop.operation()::warn);
-        stop.finish(assessment.names());
+        });
+        return added.thenRun(() -> {
+            if (!assessment.admitted().isEmpty()) {
+                syncs.accessDifferences().forEach(stop.operation()::warn);
+            }
+            findings.warnings().forEach(stop.operation()::warn);
+            forecast.warnings().forEach(stop.operation()::warn);
+            stop.finish(assessment.names());
+        });
     }
 
     /** A failover that has chosen another mode points to the cut, if the mirror has one. */
