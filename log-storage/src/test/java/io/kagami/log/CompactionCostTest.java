@@ -73,7 +73,11 @@ class CompactionCostTest {
     /** Seals all records so far, and returns their bytes. */
     private long seal() {
         long bytes = log.view().sizeInBytes();
-        log.append(Keyed.batch().put("filler-" + log.view().endOffset(), "v".repeat(SEGMENT_BYTES)).build(), 0);
+        log.append(
+                Keyed.batch()
+                        .put("filler-" + log.view().endOffset(), "v".repeat(SEGMENT_BYTES))
+                        .build(),
+                0);
         return bytes;
     }
 

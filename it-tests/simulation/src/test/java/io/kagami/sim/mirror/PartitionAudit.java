@@ -457,7 +457,8 @@ final class PartitionAudit {
 
     private boolean isOwnReservation(Stored batch) {
         return origin(batch) == null
-                && SchemaIds.isReservation(RecordBatches.of(batch.records().buffer()).getFirst());
+                && SchemaIds.isReservation(
+                        RecordBatches.of(batch.records().buffer()).getFirst());
     }
 
     /** Compaction removes such a batch, so the next alignment must copy it again. */
