@@ -88,18 +88,19 @@ public record Flow(MirrorExecutor loop) {
     }
 
     /**
-     * For work on each of many topics, which in one task would hold up the fetches. Other tasks run between the slices, and after the last of several.
+     * For work on each of many topics, which in one task would hold up the fetches. Each of several slices is a task of its own, and so is what follows them.
      * A single slice runs within this call.
      */
     public <T> CompletableFuture<Void> inSlices(List<T> items, Consumer<T> work) {
         if (items.size() <= SLICE_ITEMS) {
             return attempt(() -> Stages.after(() -> items.forEach(work)));
         }
-        return iterate(0, from -> from == items.size(), from -> {
+        return on(CompletableFuture.completedFuture(0))
+                .thenCompose(first -> iterate(first, from -> from == items.size(), from -> {
                     int to = Math.min(items.size(), from + SLICE_ITEMS);
                     items.subList(from, to).forEach(work);
                     return CompletableFuture.completedFuture(to);
-                })
+                }))
                 .thenApply(end -> null);
     }
 

@@ -27,8 +27,9 @@ class FlowTest {
     void anotherTaskWaitsForOneSliceAtMost() {
         List<Integer> items = items(3 * Flow.SLICE_ITEMS + 1);
         List<Integer> seen = new ArrayList<>();
-        loop.post(() -> seen.add(done.size()));
         CompletableFuture<Void> all = flow.inSlices(items, done::add);
+        loop.post(() -> seen.add(done.size()));
+        assertThat(done).isEmpty();
         loop.run(0);
         assertThat(seen).containsExactly(Flow.SLICE_ITEMS);
         assertThat(all).isCompleted();
