@@ -45,7 +45,7 @@ class MirrorMutantsTest extends MutantSuite {
                     Invariant.READINESS,
                     Scenario.FAILOVER_WITH_A_BACKLOG::run,
                     edit(
-                            "mirror/inspect/ReadinessCheck",
+                            "mirror/inspect/PartitionChecks",
                             "FailoverLag.problem(lag, lagMs,",
                             "FailoverLag.problem(0, 0,")),
             mutant(
