@@ -289,6 +289,12 @@ public interface PartitionLog {
         return CompletableFuture.completedFuture(null);
     }
 
+    /**
+     * Stores a new resume point if a truncation has removed it, and waits for the disk. A failover truncates many logs, and a start after a crash
+     * would read each of them whole.
+     */
+    default void renewResumePoint() {}
+
     /** Whether all records below the offset are known to be on disk. Any thread. */
     default boolean isFlushedBelow(long offset) {
         return false;

@@ -83,6 +83,7 @@ final class SegmentedLog implements PartitionLog {
     private volatile CompletableFuture<Void> resumeFlush = CompletableFuture.completedFuture(null);
     private Consumer<PartitionLog> onChanged;
     private boolean released;
+    private boolean resumePointLost;
 
     /** A crash can undo the roll that follows a link, in either of the two logs. */
     private boolean activeMayBeShared = true;
@@ -549,9 +550,8 @@ final class SegmentedLog implements PartitionLog {
         view.requireLocal(newEnd);
         long bytesBefore = chain.sizeInBytes();
         recent = RecentAppends.NONE;
-        boolean resumePointLost;
         try {
-            resumePointLost = resume.beforeTruncation(newEnd);
+            resumePointLost |= resume.beforeTruncation(newEnd);
             // the cut may fall into a batch or into missing offsets; it does not go below the segment
             recovery.lowerTo(chain.baseOffsetAt(newEnd), newEnd);
             snapshots.removeAbove(newEnd);
@@ -580,8 +580,12 @@ final class SegmentedLog implements PartitionLog {
                 .addKeyValue("bytesRemoved", bytesBefore - chain.sizeInBytes())
                 .log("Log truncated");
         publishCut();
+    }
+
+    @Override
+    public void renewResumePoint() {
         if (resumePointLost) {
-            // At once, because a failover truncates many logs, and a start after a crash would read them whole.
+            resumePointLost = false;
             resume.take().ifPresent(Runnable::run);
         }
     }

@@ -454,6 +454,7 @@ class LogLifeTest {
             told.add("cutting at " + to);
             long end = log.view().endIfTruncated(to);
             log.truncateTo(to);
+            log.renewResumePoint();
             assertThat(log.view().endOffset()).as("told before the cut").isEqualTo(end);
             model.cutAt(to, end);
             if (to < before) {

@@ -171,6 +171,8 @@ public final class RecordRemover {
         }
         partition.role().replaced(partition.view());
         report(Level.INFO, removal.reason(), extent);
+        // Last, because the replica must not show its old watermarks beside the shorter log meanwhile.
+        partition.log().renewResumePoint();
     }
 
     /** Replaces the log by the partition's offloaded range, which is committed. */
