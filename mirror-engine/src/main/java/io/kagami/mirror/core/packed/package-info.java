@@ -1,0 +1,2 @@
+/** Maps that keep their entries as bytes, for the tables that have an entry for each committed offset. */
+package io.kagami.mirror.core.packed;
