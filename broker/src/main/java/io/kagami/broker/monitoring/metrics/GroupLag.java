@@ -1,6 +1,7 @@
 package io.kagami.broker.monitoring.metrics;
 
 import io.kagami.protocol.Printable;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -14,7 +15,7 @@ final class GroupLag {
 
     record Offset(String topic, int partition, long committed) {}
 
-    record Group(String id, int members, List<Offset> offsets) {}
+    record Group(String id, int members, Collection<Offset> offsets) {}
 
     private record GroupTopic(String group, String topic) {}
 

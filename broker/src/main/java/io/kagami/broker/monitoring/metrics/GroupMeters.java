@@ -11,9 +11,14 @@ import io.kagami.broker.monitoring.metrics.GroupLag.Group;
 import io.kagami.broker.monitoring.metrics.GroupLag.Offset;
 import io.kagami.broker.network.rpc.NodeCalls;
 import io.kagami.broker.partition.api.fetch.HighWatermarks;
+import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.packed.Codec;
+import io.kagami.mirror.core.packed.PackedMap;
+import java.util.AbstractCollection;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -24,6 +29,23 @@ final class GroupMeters {
     private static final long CALL_TIMEOUT_MS = 10_000;
 
     private record ShardGroups(List<Group> groups) {}
+
+    /** A scrape has all offsets of the node at once, and as objects they would take more heap than in their groups. */
+    private static final class PackedOffsets extends AbstractCollection<Offset> {
+        final Map<PartitionName, Long> committed = new PackedMap<>(Codec.PARTITION, Codec.NUMBER);
+
+        @Override
+        public Iterator<Offset> iterator() {
+            return committed.entrySet().stream()
+                    .map(each -> new Offset(each.getKey().topic(), each.getKey().partition(), each.getValue()))
+                    .iterator();
+        }
+
+        @Override
+        public int size() {
+            return committed.size();
+        }
+    }
 
     private final Cluster cluster;
     private final GroupCoordinator coordinator;
@@ -61,14 +83,13 @@ final class GroupMeters {
     private static ShardGroups groups(GroupShard shard, Set<String> topics) {
         List<Group> groups = new ArrayList<>();
         for (String id : shard.groupIds()) {
-            List<Offset> offsets = shard.committedBy(id, topics).stream()
+            PackedOffsets offsets = new PackedOffsets();
+            shard.committedBy(id, topics).stream()
                     .filter(row -> row.value().offset() >= 0)
-                    .map(row -> new Offset(
-                            row.topic(),
-                            row.partition(),
+                    .forEach(row -> offsets.committed.put(
+                            new PartitionName(row.topic(), row.partition()),
                             row.value().offset()
-                                    + shard.position(row).shareState().doneCount()))
-                    .toList();
+                                    + shard.position(row).shareState().doneCount()));
             groups.add(new Group(id, shard.membersOf(id), offsets));
         }
         return new ShardGroups(groups);
@@ -88,8 +109,10 @@ final class GroupMeters {
             }
         }
         Map<HighWatermarks.Key, Long> ends = new HashMap<>();
-        leaders.run(byLeader.keySet(), node -> calls.on(node, HighWatermarks.class, "", CALL_TIMEOUT_MS)
-                        .read(List.copyOf(byLeader.get(node))))
+        leaders.run(
+                        byLeader.keySet(),
+                        node -> calls.on(node, HighWatermarks.class, "", CALL_TIMEOUT_MS)
+                                .read(List.copyOf(byLeader.get(node))))
                 .values()
                 .forEach(ends::putAll);
         return ends;
