@@ -94,15 +94,16 @@ class CoordinatorStateBrokerTest {
         }
         assertThat(groups).isBetween(10, 20);
         assertThat(List.of(commit("new0", 0), commit("new1", 0))).containsOnly(NO_ROOM);
-        assertThat(commit("a", 1_000)).as("within the reserve").isEqualTo(Errors.NONE);
-        assertThat(commit("a", 4_000)).isEqualTo(NO_ROOM);
+        assertThat(commit("a", 2_000)).as("within the reserve").isEqualTo(Errors.NONE);
+        assertThat(commit("b", 4_000)).isEqualTo(NO_ROOM);
         assertThat(List.of(init("x"), init("y"), init("new")))
                 .as("offsets leave a quarter of the limit")
                 .containsExactly(Errors.NONE, Errors.NONE, NO_ROOM);
         client.call(
                 ApiKeys.DELETE_GROUPS,
                 2,
-                new DeleteGroupsRequestData().setGroupsNames(List.of("g0", "g1", "g2", "g3", "g5", "g6", "g7")));
+                new DeleteGroupsRequestData()
+                        .setGroupsNames(List.of("g0", "g1", "g2", "g3", "g5", "g6", "g7", "g8", "g9", "g10")));
         await().untilAsserted(() -> assertThat(init("new")).isEqualTo(Errors.NONE));
 
         stop();

@@ -6,6 +6,7 @@ import io.kagami.broker.group.core.offsets.OffsetRetention;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.network.api.ShardUnavailable;
+import io.kagami.broker.partition.shard.CoordinatorMemory;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups.Arrival;
@@ -154,15 +155,18 @@ public final class CoordinatorGroups {
 
     /** Completes when the removal is on disk, so that no successor knows the members. */
     public CompletionStage<Void> evict(int shardId, String group) {
-        return on(shardId, host -> host.change(
-                        LeaveGroupResponseData.class, (shard, token, now) -> shard.onEviction(token, group, now))
-                .thenCompose(reply -> {
-                    if (reply.errorCode() != 0) {
-                        throw new ShardUnavailable(
-                                Errors.forCode(reply.errorCode()), "the members could not be removed");
-                    }
-                    return host.force();
-                }));
+        return on(
+                shardId,
+                host -> host.change(
+                                LeaveGroupResponseData.class,
+                                (shard, token, now) -> shard.onEviction(token, group, now))
+                        .thenCompose(reply -> {
+                            if (reply.errorCode() != 0) {
+                                throw new ShardUnavailable(
+                                        Errors.forCode(reply.errorCode()), "the members could not be removed");
+                            }
+                            return host.force();
+                        }));
     }
 
     public CompletionStage<Boolean> hasOpenCommit(int shardId, String group) {
@@ -175,8 +179,9 @@ public final class CoordinatorGroups {
 
     /** Stores the shard's committed offsets again, after its log has lost records. */
     public CompletionStage<Void> rewrite(int shardId) {
-        return on(shardId, host -> host.change(Errors.class, GroupShard::onRewrite)
-                .thenCompose(error -> {
+        return on(
+                shardId,
+                host -> host.change(Errors.class, GroupShard::onRewrite).thenCompose(error -> {
                     if (error != Errors.NONE) {
                         throw new ShardUnavailable(error, "the committed offsets could not be stored again");
                     }
@@ -238,16 +243,17 @@ public final class CoordinatorGroups {
 
     private static Set<PartitionName> applied(String group, OffsetCommitResponseData reply) {
         Set<PartitionName> applied = new HashSet<>();
-        reply.topics().forEach(topic -> topic.partitions().forEach(row -> {
-            Errors error = Errors.forCode(row.errorCode());
-            if (error != Errors.NONE) {
-                throw new Refused(
-                        error.code(),
-                        "the offset of group " + Printable.of(group) + " for " + topic.name() + "-"
-                                + row.partitionIndex() + " was not stored: " + error.name() + hint(error));
-            }
-            applied.add(new PartitionName(topic.name(), row.partitionIndex()));
-        }));
+        reply.topics()
+                .forEach(topic -> topic.partitions().forEach(row -> {
+                    Errors error = Errors.forCode(row.errorCode());
+                    if (error != Errors.NONE) {
+                        throw new Refused(
+                                error.code(),
+                                "the offset of group " + Printable.of(group) + " for " + topic.name() + "-"
+                                        + row.partitionIndex() + " was not stored: " + error.name() + hint(error));
+                    }
+                    applied.add(new PartitionName(topic.name(), row.partitionIndex()));
+                }));
         return applied;
     }
 
@@ -280,6 +286,10 @@ public final class CoordinatorGroups {
                                 OffsetDeleteResponseData.class,
                                 (shard, token, now) -> shard.onMirrorExpiry(token, group, released, host.settledMs())))
                 .thenAccept(CoordinatorGroups::requireSuccess);
+    }
+
+    public CoordinatorMemory memory() {
+        return coordinator.memory();
     }
 
     public Retention retention() {

@@ -127,7 +127,7 @@ public final class BrokerMirrors implements AutoCloseable {
         InternalTopic ledgerTopic = InternalTopic.ledger(cluster, options.stateReplicas());
         this.internalTopics = List.of(stateTopic, ledgerTopic);
 
-        this.states = new StateStore(node, stateTopic);
+        this.states = new StateStore(node, stateTopic, groups.memory());
         states.start();
         this.ledger = new LedgerStore(node, ledgerTopic, nodes, registry);
         ledger.start();

@@ -35,6 +35,7 @@ import io.kagami.broker.network.rpc.NodeCalls;
 import io.kagami.broker.partition.PartitionLoops;
 import io.kagami.broker.partition.PartitionTable;
 import io.kagami.broker.partition.TestNodes;
+import io.kagami.broker.partition.shard.CoordinatorMemory;
 import io.kagami.log.FileLogDirectory;
 import io.kagami.log.LogDirectory;
 import io.kagami.log.LogOptions;
@@ -118,7 +119,7 @@ class StoresTest {
         registry = new SimpleMeterRegistry();
         calls = new NodeCalls(cluster, new NoPeers());
         ShardContext node = new ShardContext(cluster, partitions, calls, InstantSource.system(), later);
-        states = new StateStore(node, InternalTopic.states(cluster, 4, 3));
+        states = new StateStore(node, InternalTopic.states(cluster, 4, 3), new CoordinatorMemory(1 << 30, () -> 0));
         states.start();
         ledger = new LedgerStore(
                 node,
@@ -133,8 +134,9 @@ class StoresTest {
     /** As a mirror does when it begins. */
     private void load() {
         get(states.load("m"));
-        cluster.image().topic(ID).ifPresent(topic -> IntStream.range(0, topic.partitions())
-                .forEach(p -> get(states.load(at(p)))));
+        cluster.image()
+                .topic(ID)
+                .ifPresent(topic -> IntStream.range(0, topic.partitions()).forEach(p -> get(states.load(at(p)))));
     }
 
     private List<PartitionState> statesOf(int partitions) {
@@ -494,9 +496,8 @@ class StoresTest {
                 .toList()
                 .forEach(StoresTest::get);
         restart();
-        assertThat(states.groupKeys("m").size()).isEqualTo(groups);
-        assertThat(states.groupKeys("m").stream()
-                        .allMatch(key -> states.last("m", key).orElseThrow() == 5))
+        assertThat(states.groupKeys("m").count()).isEqualTo(groups);
+        assertThat(states.groupKeys("m").allMatch(key -> states.last("m", key).orElseThrow() == 5))
                 .isTrue();
         get(cluster.propose(new DesiredSet("m", List.of("t"), Desired.STOPPED, Set.of())));
         Releases.of(cluster, "t");
@@ -517,7 +518,7 @@ class StoresTest {
                 .forEach(partition ->
                         get(states.put("m", Map.of(new SyncedOffsets.Key(LONGEST_GROUP, ID, partition), 5L))));
         restart();
-        List<SyncedOffsets.Key> keys = states.groupKeys("m");
+        List<SyncedOffsets.Key> keys = states.groupKeys("m").toList();
         assertThat(keys.size()).isEqualTo(8);
         keys.forEach(key -> assertThat(key.group()).isSameAs(keys.get(0).group()));
     }

@@ -8,6 +8,7 @@ import io.kagami.broker.network.check.NodeFinding;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.PartitionTable;
 import io.kagami.broker.partition.core.ReplicaState;
+import io.kagami.broker.partition.shard.CoordinatorMemory;
 import io.kagami.broker.server.NodeHealth;
 import io.kagami.broker.storage.repair.Repairs;
 import io.kagami.log.LogOptions;
@@ -55,6 +56,11 @@ public final class BrokerAccess {
 
     public static SyncedOffsets syncedOffsets(Broker broker) {
         return (SyncedOffsets) field(field(broker, "runningMirrors"), "states");
+    }
+
+    /** What counts towards {@code coordinator.state.max.bytes}. */
+    public static long coordinatorBytes(Broker broker) {
+        return ((CoordinatorMemory) field(syncedOffsets(broker), "memory")).used();
     }
 
     public static SavedRanges savedRanges(Broker broker) {

@@ -62,7 +62,12 @@ public record EngineOptions(
         return bufferBytes == 0 ? inFlightBytesMax : Math.min(inFlightBytesMax, Math.max(1 << 16, bufferBytes / 4));
     }
 
-    /** The number of offsets and waiting transactions that one cut may have. */
+    /** The number of offsets that a sync works on at a time. Each takes about a kilobyte meanwhile. */
+    public int offsetsAtOnce() {
+        return Math.clamp(cutBytes >> 12, 1_000, 100_000);
+    }
+
+    /** The size that one cut may have. A waiting transaction takes an entry for each of its partitions, and about twenty offsets take one. */
     public long cutEntriesMax() {
         return cutBytes / CUT_ENTRY_BYTES;
     }

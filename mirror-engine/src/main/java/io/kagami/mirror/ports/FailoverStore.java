@@ -1,5 +1,7 @@
 package io.kagami.mirror.ports;
 
+import io.kagami.mirror.core.packed.Codec;
+import io.kagami.mirror.core.packed.PackedMap;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
@@ -43,6 +45,11 @@ public interface FailoverStore {
         public int code() {
             return code;
         }
+    }
+
+    /** A packed map for the rows of a table, in the order of their names. It takes null values. */
+    static Map<String, ByteBuffer> newRows() {
+        return new PackedMap<>(Codec.NAME, Codec.BUFFER);
     }
 
     /** No write of an earlier coordinator is accepted afterwards. */

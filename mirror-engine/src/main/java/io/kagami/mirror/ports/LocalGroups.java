@@ -25,6 +25,7 @@ public interface LocalGroups {
         public static final Standing NONE = new Standing(Set.of(), Map.of());
 
         public Standing {
+            offsets = GroupPosition.pack(offsets);
             type = offsets.isEmpty() ? type : offsets.values().iterator().next().type();
         }
 

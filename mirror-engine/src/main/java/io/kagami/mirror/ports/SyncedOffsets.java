@@ -1,9 +1,12 @@
 package io.kagami.mirror.ports;
 
+import io.kagami.mirror.core.packed.Codec;
+import io.kagami.mirror.core.packed.OffsetMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 
 /**
@@ -16,6 +19,13 @@ public interface SyncedOffsets {
      * @param topicId of the local topic
      */
     record Key(String group, Uuid topicId, int partition) {
+        private static final OffsetMap.Shape<Key, Uuid> SHAPE =
+                new OffsetMap.Shape<>(Key::topicId, Key::group, Key::partition, Key::new);
+
+        public static <V> OffsetMap<Key, Uuid, V> newMap(Codec<V> values) {
+            return new OffsetMap<>(SHAPE, values);
+        }
+
         /** The lower partition numbers are stored only once all nodes have format 8. */
         public boolean isInFormat7() {
             return partition >= -1;
@@ -38,7 +48,10 @@ public interface SyncedOffsets {
     OptionalLong last(String mirror, Key key);
 
     /** The mirror's keys that have a group. This scans the whole store. */
-    List<Key> groupKeys(String mirror);
+    Stream<Key> groupKeys(String mirror);
+
+    /** Whether this node's heap has room for further offsets of the mirrors that it coordinates. */
+    boolean hasRoom();
 
     /** Completes when the values are on disk; {@link #last} shows them then. */
     CompletionStage<Void> put(String mirror, Map<Key, Long> values);

@@ -32,6 +32,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
@@ -92,6 +93,10 @@ public final class SourceGroups {
         public boolean has(PartitionName at) {
             return committed.containsKey(at) || errors.containsKey(at);
         }
+
+        int count() {
+            return committed.size() + errors.size();
+        }
     }
 
     /** @param complete whether {@link Reader#onProblem} was never called */
@@ -100,6 +105,11 @@ public final class SourceGroups {
     public interface Reader {
         /** Gets some groups at a time. The read continues when the stage has completed. */
         CompletionStage<Void> onGroups(Map<String, Offsets> groups, long requestedAtMs);
+
+        /** About how many offsets it gets at a time, unless one group has more. */
+        default int offsetsAtOnce() {
+            return 20_000;
+        }
 
         /** Whether to read a selected group that the source listed. */
         boolean admits(String group);
@@ -111,6 +121,7 @@ public final class SourceGroups {
 
     private final SourceCluster source;
     private final Flow flow;
+
     private final Query query;
     private final Reader reader;
     private final Map<Integer, Connection> connections = new TreeMap<>();
@@ -122,6 +133,9 @@ public final class SourceGroups {
     private final Set<String> resolved = new HashSet<>();
 
     private final Map<String, Unsupported> unsupported = new HashMap<>();
+    /** The number of groups to request next. It follows their size. */
+    private int window = GROUPS_PER_REQUEST;
+
     private boolean complete = true;
     /** Null if the read has its own connections. */
     private SourceConnections kept;
@@ -247,17 +261,38 @@ public final class SourceGroups {
     private CompletableFuture<Void> fetch(Connection connection, Collection<String> groups) {
         source.onGroupCoordinator(connection);
         int version = connection.version(ApiKeys.OFFSET_FETCH.id).orElse(0);
-        int perRequest = groupsPerRequest(version);
-        return flow.each(Batches.split(unresolved(groups), GROUPS_IN_FLIGHT), 1, window -> {
-                    Map<String, Offsets> found = new HashMap<>();
-                    long requestedAtMs = flow.loop().elapsedMs();
-                    return flow.each(
-                                    Batches.split(window, perRequest),
-                                    REQUESTS_IN_FLIGHT,
-                                    some -> send(connection, some, version, found))
-                            .thenCompose(received -> reader.onGroups(found, requestedAtMs));
+        return flow.iterate(unresolved(groups), List::isEmpty, left -> {
+                    int count = Math.min(window, left.size());
+                    return fetchSome(connection, left.subList(0, count), version)
+                            .thenApply(read -> left.subList(count, left.size()));
                 })
-                .thenApply(windows -> null);
+                .thenApply(left -> null);
+    }
+
+    private CompletableFuture<?> fetchSome(Connection connection, List<String> groups, int version) {
+        Map<String, Offsets> found = new HashMap<>();
+        long requestedAtMs = flow.loop().elapsedMs();
+        return flow.each(
+                        Batches.split(groups, groupsPerRequest(version)),
+                        REQUESTS_IN_FLIGHT,
+                        some -> send(connection, some, version, found))
+                .thenCompose(received -> {
+                    int offsetsAtOnce = reader.offsetsAtOnce();
+                    long offsets =
+                            found.values().stream().mapToLong(Offsets::count).sum();
+                    window = Math.clamp(groups.size() * (long) offsetsAtOnce / (offsets + 1), 1, GROUPS_IN_FLIGHT);
+                    // These groups can be much larger than the previous ones.
+                    return flow.each(
+                            Batches.split(
+                                    List.copyOf(found.entrySet()),
+                                    GROUPS_IN_FLIGHT,
+                                    2 * offsetsAtOnce,
+                                    group -> group.getValue().count()),
+                            1,
+                            some -> reader.onGroups(
+                                    some.stream().collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue)),
+                                    requestedAtMs));
+                });
     }
 
     private int groupsPerRequest(int version) {

@@ -21,6 +21,9 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** One read of the source's committed offsets that succeeds only if it is complete. It completes with the denied groups. Used on the mirror's loop only. */
 public final class SourceOffsets implements SourceGroups.Reader {
+    /** No more fit into an entry of the cut, which counts them exactly once it has them. */
+    private static final int OFFSETS_PER_ENTRY = 20;
+
     public interface Receiver {
         /** @param pending the partitions whose offsets an unfinished commit withholds */
         void accept(String group, Map<PartitionName, GroupPosition> committed, Set<PartitionName> pending);
@@ -74,7 +77,7 @@ public final class SourceOffsets implements SourceGroups.Reader {
                     .filter(error -> error != Errors.UNSTABLE_OFFSET_COMMIT)
                     .forEach(error -> onProblem(
                             "an offset of group " + Printable.of(group) + " cannot be read: " + error.name()));
-            entries += offsets.committed().size();
+            entries += Math.ceilDiv(offsets.committed().size(), OFFSETS_PER_ENTRY);
             if (entries <= entriesMax) {
                 receiver.accept(group, offsets.committed(), offsets.errors().keySet());
             }

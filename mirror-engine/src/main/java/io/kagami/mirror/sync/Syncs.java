@@ -2,7 +2,7 @@ package io.kagami.mirror.sync;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.config.MirrorKey;
-import io.kagami.mirror.cut.core.GroupOffsets;
+import io.kagami.mirror.cut.core.GroupRows;
 import io.kagami.mirror.meters.MirrorMeters;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -134,8 +134,9 @@ public final class Syncs {
         comparison.retain(topics);
         clamp.retain(topics);
         groupsAtStop.retain(topics);
-        return groupSync.round(drainsWaiting > 0).thenCompose(outcome -> compareGroups()
-                .thenApply(compared -> {
+        return groupSync
+                .round(drainsWaiting > 0)
+                .thenCompose(outcome -> compareGroups().thenApply(compared -> {
                     // A caller of this round may ask for the configs first, and then need not wait for a second read of
                     // them.
                     mirror.executor().post(groupConfigs::onOffsetsSynced);
@@ -152,7 +153,10 @@ public final class Syncs {
     /** Makes {@link #report} and {@link #differences} reflect commits on the destination since the last round. */
     public CompletableFuture<Void> compareGroups() {
         return mirror.flow()
-                .within(COMPARE_MS, comparison.compare(activeTopics()).thenApply(rows -> null), null);
+                .within(
+                        COMPARE_MS,
+                        comparison.compare(activeTopics(), row -> {}).thenApply(complete -> null),
+                        null);
     }
 
     /** Reads the topic's group offsets for its receipt, and updates its {@link #differences}. */
@@ -225,10 +229,14 @@ public final class Syncs {
         return new GapOffsets(mirror, leaders).pass(logs);
     }
 
-    public CutOffsetReset resetToCut(List<GroupOffsets> offsets, Predicate<MirrorPartition> isNew) {
-        return new CutOffsetReset(mirror, leaders, synced, offsets, isNew, topic -> !groupSync
-                .refused(List.of(topic))
-                .isEmpty());
+    public CutOffsetReset resetToCut(GroupRows offsets, Predicate<MirrorPartition> isNew) {
+        return new CutOffsetReset(
+                mirror,
+                leaders,
+                synced,
+                offsets,
+                isNew,
+                topic -> !groupSync.refused(List.of(topic)).isEmpty());
     }
 
     /** The groups that had an offset for any of the topics when the source was last read. */

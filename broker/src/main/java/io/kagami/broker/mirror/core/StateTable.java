@@ -6,40 +6,43 @@ import io.kagami.mirror.core.Completeness;
 import io.kagami.mirror.core.Cuts;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.PartitionState;
+import io.kagami.mirror.core.packed.Codec;
+import io.kagami.mirror.core.packed.PackedMap;
 import java.nio.ByteBuffer;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Partition states, last positions, cuts and offsets seen at sources, of one partition of {@code __mirror_state}: changed by replay alone. One writer. */
 public final class StateTable {
+    private static final Codec<StoreKey.OfFailover> FAILOVER_KEY = new Codec<>(
+            (out, key) -> out.name(key.mirror()).number(key.table()).name(key.name()),
+            in -> new StoreKey.OfFailover(in.name(), (int) in.number(), in.name()));
+
     private final Map<StoreKey.OfState, StoredState> states;
     private final Map<StoreKey.OfPosition, LastPosition> positions;
-    private final Map<StoreKey.OfSynced, Long> synced;
+    private final PackedMap<StoreKey.OfSynced, Long> synced = StoreKey.OfSynced.newMap();
     private final Map<StoreKey.OfCuts, Cuts> cuts;
     private final Map<StoreKey.OfLag, LagSample> lags;
     private final Map<StoreKey.OfLagClock, LagClock> lagClocks;
-    private final Map<StoreKey.OfFailover, ByteBuffer> failoverRows;
+    private final PackedMap<StoreKey.OfFailover, ByteBuffer> failoverRows = new PackedMap<>(FAILOVER_KEY, Codec.BUFFER);
 
     /** Empty maps; they may be such that other threads read. */
     public StateTable(
             Map<StoreKey.OfState, StoredState> states,
             Map<StoreKey.OfPosition, LastPosition> positions,
-            Map<StoreKey.OfSynced, Long> synced,
             Map<StoreKey.OfCuts, Cuts> cuts,
             Map<StoreKey.OfLag, LagSample> lags,
-            Map<StoreKey.OfLagClock, LagClock> lagClocks,
-            Map<StoreKey.OfFailover, ByteBuffer> failoverRows) {
+            Map<StoreKey.OfLagClock, LagClock> lagClocks) {
         this.states = states;
         this.positions = positions;
-        this.synced = synced;
+
         this.cuts = cuts;
         this.lags = lags;
         this.lagClocks = lagClocks;
-        this.failoverRows = failoverRows;
     }
 
     public Map<StoreKey.OfState, StoredState> states() {
@@ -50,7 +53,7 @@ public final class StateTable {
         return positions;
     }
 
-    public Map<StoreKey.OfSynced, Long> synced() {
+    public PackedMap<StoreKey.OfSynced, Long> synced() {
         return synced;
     }
 
@@ -66,16 +69,36 @@ public final class StateTable {
         return lagClocks;
     }
 
-    public Map<StoreKey.OfFailover, ByteBuffer> failoverRows() {
+    public PackedMap<StoreKey.OfFailover, ByteBuffer> failoverRows() {
         return failoverRows;
+    }
+
+    public Stream<Map.Entry<StoreKey.OfFailover, ByteBuffer>> failoverRows(String mirror, int table) {
+        return failoverRows.startingWith(key -> key.name(mirror).number(table));
     }
 
     private Stream<Map<? extends StoreKey, ?>> tables() {
         return Stream.of(states, positions, synced, cuts, lags, lagClocks, failoverRows);
     }
 
-    public List<StoreKey> keys() {
-        return tables().<StoreKey>flatMap(table -> table.keySet().stream()).toList();
+    /** Concatenates the tables, because the iterator of a flat-mapped stream would unpack each as a whole. */
+    public Iterator<StoreKey> keys() {
+        return tables().map(table -> table.keySet().stream().map(StoreKey.class::cast))
+                .reduce(Stream.empty(), Stream::concat)
+                .iterator();
+    }
+
+    /** Null if there is none. */
+    private Object get(StoreKey key) {
+        return switch (key) {
+            case StoreKey.OfState of -> states.get(of);
+            case StoreKey.OfPosition of -> positions.get(of);
+            case StoreKey.OfSynced of -> synced.get(of);
+            case StoreKey.OfCuts of -> cuts.get(of);
+            case StoreKey.OfLag of -> lags.get(of);
+            case StoreKey.OfLagClock of -> lagClocks.get(of);
+            case StoreKey.OfFailover of -> failoverRows.get(of);
+        };
     }
 
     /** One record of the log; a null value forgets the key. */
@@ -206,11 +229,9 @@ public final class StateTable {
 
         /** Appends the key's current value again. */
         public void rewrite(StoreKey key) {
-            if (!changed.containsKey(key)) {
-                tables().map(table -> table.get(key))
-                        .filter(Objects::nonNull)
-                        .findAny()
-                        .ifPresent(value -> write(key, value));
+            Object value = changed.containsKey(key) ? null : get(key);
+            if (value != null) {
+                write(key, value);
             }
         }
 
@@ -254,8 +275,7 @@ public final class StateTable {
         }
 
         public void forget(StoreKey key) {
-            boolean known = tables().anyMatch(table -> table.containsKey(key));
-            if (known || changed.containsKey(key)) {
+            if (get(key) != null || changed.containsKey(key)) {
                 write(key, null);
             }
         }

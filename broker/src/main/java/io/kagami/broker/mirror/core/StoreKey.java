@@ -1,5 +1,7 @@
 package io.kagami.broker.mirror.core;
 
+import io.kagami.mirror.core.packed.Codec;
+import io.kagami.mirror.core.packed.OffsetMap;
 import org.apache.kafka.common.Uuid;
 
 /** What a record in {@code __mirror_state} is about. */
@@ -25,6 +27,18 @@ public sealed interface StoreKey {
      * @param incarnation as of a state
      */
     record OfSynced(String mirror, String group, Uuid topicId, long incarnation, int partition) implements StoreKey {
+        private record Topic(String mirror, Uuid id, long incarnation) {}
+
+        private static final OffsetMap.Shape<OfSynced, Topic> SHAPE = new OffsetMap.Shape<>(
+                key -> new Topic(key.mirror, key.topicId, key.incarnation),
+                OfSynced::group,
+                OfSynced::partition,
+                (group, topic, partition) -> new OfSynced(topic.mirror, group, topic.id, topic.incarnation, partition));
+
+        public static OffsetMap<OfSynced, ?, Long> newMap() {
+            return new OffsetMap<>(SHAPE, Codec.NUMBER);
+        }
+
         public OfSynced withGroup(String other) {
             return new OfSynced(mirror, other, topicId, incarnation, partition);
         }

@@ -59,18 +59,18 @@ final class StateShards implements StateCalls, AutoCloseable {
     /** What one partition holds; a new table takes the place of the old when the log has to be read again. */
     private static final class Held implements GroupCommit.Contents<Writes> {
         private final Set<String> sources = ConcurrentHashMap.newKeySet();
+        private final Runnable onChange;
         private volatile StateTable shown = emptyTable();
         private volatile long version;
         private StateTable reading = shown;
 
-        Held(int electedEpoch) {
+        Held(int electedEpoch, Runnable onChange) {
+            this.onChange = onChange;
             version = (long) electedEpoch << Integer.SIZE;
         }
 
         private static StateTable emptyTable() {
             return new StateTable(
-                    new ConcurrentHashMap<>(),
-                    new ConcurrentHashMap<>(),
                     new ConcurrentHashMap<>(),
                     new ConcurrentHashMap<>(),
                     new ConcurrentHashMap<>(),
@@ -104,6 +104,7 @@ final class StateShards implements StateCalls, AutoCloseable {
         void changed() {
             long next = version + 1;
             version = next;
+            onChange.run();
         }
     }
 
@@ -125,13 +126,14 @@ final class StateShards implements StateCalls, AutoCloseable {
         }
     }
 
-    StateShards(ShardContext node, InternalTopic topic) {
+    /** @param onChange runs on a shard's loop after its table has changed */
+    StateShards(ShardContext node, InternalTopic topic, Runnable onChange) {
         this.cluster = node.cluster();
         this.leadership = new ClusterLeadership(cluster);
         this.topic = topic;
         this.clock = node.clock();
         this.later = node.later();
-        this.shards = new LedShards<>(node, topic, Held::new, this::forgetObsolete);
+        this.shards = new LedShards<>(node, topic, epoch -> new Held(epoch, onChange), this::forgetObsolete);
     }
 
     void onChanges(List<TopicChange> changes) {
@@ -147,6 +149,13 @@ final class StateShards implements StateCalls, AutoCloseable {
     CompletableFuture<Void> loaded() {
         return CompletableFuture.allOf(
                 shards.all().stream().map(shard -> shard.commits().loaded()).toArray(CompletableFuture<?>[]::new));
+    }
+
+    /** By shard. */
+    Map<Integer, StateTable> tables() {
+        Map<Integer, StateTable> tables = new HashMap<>();
+        shards.all().forEach(shard -> tables.put(shard.partition().partition(), shard.contents().shown));
+        return tables;
     }
 
     /** Requires that the topic exists. All records of a partition are in one shard. */
@@ -342,7 +351,7 @@ final class StateShards implements StateCalls, AutoCloseable {
 
     @Override
     public CompletionStage<Void> rewrite(int shard) {
-        return readHere(shard, StateTable::keys).thenCompose(keys -> rewrite(shard, keys.iterator()));
+        return readHere(shard, StateTable::keys).thenCompose(keys -> rewrite(shard, keys));
     }
 
     private CompletionStage<Void> rewrite(int shard, Iterator<StoreKey> keys) {

@@ -26,6 +26,7 @@ import io.kagami.broker.mirror.state.StateCalls.Write;
 import io.kagami.broker.mirror.state.StateCalls.Writer;
 import io.kagami.broker.mirror.state.StateCalls.Written;
 import io.kagami.broker.network.rpc.NodeCalls;
+import io.kagami.broker.partition.shard.CoordinatorMemory;
 import io.kagami.broker.partition.shard.ShardRouter;
 import io.kagami.mirror.core.Cuts;
 import io.kagami.mirror.core.Feature;
@@ -33,6 +34,7 @@ import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.packed.OffsetMap;
 import io.kagami.mirror.ports.FailoverStore;
 import io.kagami.mirror.ports.LagStore;
 import io.kagami.mirror.ports.LocalCluster.Refused;
@@ -46,6 +48,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -88,16 +91,18 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
     private final ShardBatcher<PartitionId, Rows> readRounds;
     private final ShardBatcher<Write, Written> writeRounds;
     private final CurrentImage currentImage;
+    private final CoordinatorMemory memory;
     private final CompletableFuture<Void> loaded = new CompletableFuture<>();
     private final Map<PartitionId, Claim> claims = new ConcurrentHashMap<>();
     /** By mirror. */
-    private final Map<String, Map<StoreKey.OfSynced, Long>> offsets = new ConcurrentHashMap<>();
+    private final Map<String, OffsetMap<StoreKey.OfSynced, ?, Long>> offsets = new ConcurrentHashMap<>();
 
-    public StateStore(ShardContext node, InternalTopic topic) {
+    public StateStore(ShardContext node, InternalTopic topic, CoordinatorMemory memory) {
+        this.memory = memory;
         this.cluster = node.cluster();
         this.calls = node.calls();
         this.topic = topic;
-        this.local = new StateShards(node, topic);
+        this.local = new StateShards(node, topic, this::count);
         this.router = new ShardRouter<>(cluster, node.calls(), topic.name(), StateCalls.class, local);
         this.readRounds = new ShardBatcher<>(this::readAll, shards -> pauseMs(1));
         this.writeRounds = new ShardBatcher<>(
@@ -130,6 +135,16 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
         if (StoredKeys.anyEnded(changes)) {
             offsets.values().forEach(copy -> copy.keySet().removeIf(key -> !StoredKeys.isCurrent(after, key)));
         }
+        count();
+    }
+
+    private void count() {
+        memory.settleMirrors(() -> SyncedFootprint.byShard(cluster.image(), topic.name(), local.tables(), offsets));
+    }
+
+    @Override
+    public boolean hasRoom() {
+        return memory.hasSyncedRoom();
     }
 
     private void dropLostClaims(TopicImage topic) {
@@ -387,13 +402,14 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
 
     @Override
     public CompletionStage<Void> load(String mirror) {
-        Map<StoreKey.OfSynced, Long> copy = new ConcurrentHashMap<>();
+        OffsetMap<StoreKey.OfSynced, ?, Long> copy = StoreKey.OfSynced.newMap();
         return CompletableFuture.allOf(IntStream.range(0, topic.partitions())
                         .mapToObj(number -> loadOffsets(number, mirror, copy))
                         .toArray(CompletableFuture<?>[]::new))
                 .thenRun(() -> {
                     copy.keySet().removeIf(key -> !StoredKeys.isCurrent(cluster.image(), key));
                     offsets.put(mirror, copy);
+                    count();
                 });
     }
 
@@ -418,18 +434,19 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
             Rows rows = rows(key.topicId(), key.partition());
             value = mirror.equals(rows.mirror()) ? rows.completeness() : null;
         } else {
-            value = storeKey(mirror, key)
-                    .map(offsets.getOrDefault(mirror, Map.of())::get)
-                    .orElse(null);
+            value = storeKey(mirror, key).map(copyOf(mirror)::get).orElse(null);
         }
         return value == null ? OptionalLong.empty() : OptionalLong.of(value);
     }
 
     @Override
-    public List<Key> groupKeys(String mirror) {
-        return offsets.getOrDefault(mirror, Map.of()).keySet().stream()
-                .map(key -> new Key(key.group(), key.topicId(), key.partition()))
-                .toList();
+    public Stream<Key> groupKeys(String mirror) {
+        return copyOf(mirror).keySet().stream().map(key -> new Key(key.group(), key.topicId(), key.partition()));
+    }
+
+    /** An empty map of its own unless the mirror is loaded. */
+    private Map<StoreKey.OfSynced, Long> copyOf(String mirror) {
+        return Objects.requireNonNullElseGet(offsets.get(mirror), StoreKey.OfSynced::newMap);
     }
 
     @Override
@@ -446,12 +463,17 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
                             .put(stored, value);
                 }
             }));
-            Map<StoreKey.OfSynced, Long> copy = offsets.getOrDefault(mirror, new ConcurrentHashMap<>());
+            Map<StoreKey.OfSynced, Long> copy = copyOf(mirror);
             byShard.forEach((number, some) ->
                     writes.add(router.call(number, shard -> shard.putOffsets(number, cluster.nodeId(), mirror, some))
                             .thenRun(() -> copy.putAll(some))));
-            return CompletableFuture.allOf(writes.toArray(CompletableFuture<?>[]::new));
+            return counted(writes);
         });
+    }
+
+    private CompletableFuture<Void> counted(List<CompletableFuture<?>> writes) {
+        return CompletableFuture.allOf(writes.toArray(CompletableFuture<?>[]::new))
+                .whenComplete((done, failure) -> count());
     }
 
     private boolean allNodesKnow(Key key) {
@@ -463,7 +485,7 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
         if (!cluster.image().brokers().supports(Feature.FORMAT_8)) {
             return CompletableFuture.completedFuture(null);
         }
-        Map<StoreKey.OfSynced, Long> copy = offsets.getOrDefault(mirror, new ConcurrentHashMap<>());
+        Map<StoreKey.OfSynced, Long> copy = copyOf(mirror);
         List<CompletableFuture<?>> writes = new ArrayList<>();
         keys.stream()
                 .flatMap(key -> storeKey(mirror, key).stream())
@@ -471,7 +493,7 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
                 .forEach((number, some) -> writes.add(
                         router.call(number, shard -> shard.removeOffsets(number, cluster.nodeId(), mirror, some))
                                 .thenRun(() -> some.forEach(copy::remove))));
-        return CompletableFuture.allOf(writes.toArray(CompletableFuture<?>[]::new));
+        return counted(writes);
     }
 
     /**

@@ -5,7 +5,6 @@ import io.kagami.broker.mirror.core.StoreKey;
 import io.kagami.mirror.ports.FailoverStore;
 import java.nio.ByteBuffer;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -20,12 +19,9 @@ record StoredFailovers(Cluster cluster, StateShards shards) implements FailoverS
     public CompletionStage<Map<String, ByteBuffer>> load(String mirror, Table table) {
         return shardOf(mirror)
                 .thenCompose(shard -> shards.readHere(shard, stored -> {
-                    Map<String, ByteBuffer> rows = new TreeMap<>();
-                    stored.failoverRows().forEach((key, value) -> {
-                        if (key.mirror().equals(mirror) && key.table() == table.code()) {
-                            rows.put(key.name(), value.duplicate());
-                        }
-                    });
+                    Map<String, ByteBuffer> rows = FailoverStore.newRows();
+                    stored.failoverRows(mirror, table.code())
+                            .forEach(row -> rows.put(row.getKey().name(), row.getValue()));
                     return rows;
                 }));
     }

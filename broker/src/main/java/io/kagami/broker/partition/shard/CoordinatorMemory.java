@@ -1,13 +1,18 @@
 package io.kagami.broker.partition.shard;
 
 import io.kagami.broker.node.HeapPlan;
+import io.kagami.broker.node.ShardSize;
 import io.kagami.broker.partition.shard.core.Allowance;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.apache.kafka.common.TopicPartition;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The limit on the estimated heap that all group and transaction shards of this node share. Thread-safe. */
+/** The limit on the estimated heap that all group, transaction and mirror shards of this node share. Thread-safe. */
 public final class CoordinatorMemory {
     private static final Logger LOG = LoggerFactory.getLogger(CoordinatorMemory.class);
     private static final long WARNING_INTERVAL_MS = 60_000;
@@ -17,6 +22,9 @@ public final class CoordinatorMemory {
     private final AtomicLong used = new AtomicLong();
     private final AtomicLong usedByOffsets = new AtomicLong();
     private final AtomicLong nextWarningMs = new AtomicLong(Long.MIN_VALUE);
+
+    private final Share ofMirrors = new Share();
+    private volatile Map<TopicPartition, ShardSize> mirrorShards = Map.of();
 
     /** @param limit in bytes */
     public CoordinatorMemory(long limit, LongSupplier awakeMs) {
@@ -34,6 +42,28 @@ public final class CoordinatorMemory {
 
     public Share newShare() {
         return new Share();
+    }
+
+    /** @param bytes what each partition of {@code __mirror_state} and its mirrors hold now. It is asked under a lock, so that no older answer wins. */
+    public synchronized void settleMirrors(Supplier<Map<TopicPartition, Long>> bytes) {
+        Map<TopicPartition, ShardSize> sizes = new HashMap<>();
+        bytes.get().forEach((shard, held) -> {
+            if (held > 0) {
+                sizes.put(shard, new ShardSize(held, 0, 0, Integer.MAX_VALUE));
+            }
+        });
+        long sum = sizes.values().stream().mapToLong(ShardSize::bytes).sum();
+        ofMirrors.settle(sum, sum);
+        mirrorShards = sizes;
+    }
+
+    public Map<TopicPartition, ShardSize> mirrorShards() {
+        return mirrorShards;
+    }
+
+    /** Whether a mirror may add offsets. */
+    public boolean hasSyncedRoom() {
+        return used() < Allowance.syncedShare(limit);
     }
 
     private long excessMax(boolean existing) {

@@ -166,6 +166,7 @@ public final class GroupApis implements AutoCloseable {
     public Map<TopicPartition, ShardSize> shardSizes() {
         Map<TopicPartition, ShardSize> sizes = new HashMap<>(coordinator.shardSizes());
         sizes.putAll(transactions.shardSizes());
+        sizes.putAll(coordinator.memory().mirrorShards());
         return sizes;
     }
 

@@ -13,6 +13,7 @@ import io.kagami.broker.group.core.record.ConsumerGroupRecord;
 import io.kagami.broker.group.core.record.ConsumerGroupRecord.Membership;
 import io.kagami.broker.group.core.record.Footprint;
 import io.kagami.broker.group.core.record.GroupRecord;
+import io.kagami.mirror.core.PartitionName;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -253,7 +254,8 @@ class FootprintTest {
             classic.members().forEach(member -> ids.add(member.id()));
             ids.addAll(classic.pendingIds());
         }
-        String id = ids.get(Math.max(random.nextInt(ids.size()), random.nextInt(ids.size())));
+        int lowest = random.nextInt(ids.size());
+        String id = ids.get(Math.max(lowest, random.nextInt(ids.size())));
         String instance = random.nextInt(4) == 0 ? "i" + random.nextInt(2) : null;
         Seat<Membership, Uuid> seat = modern == null ? null : modern.member(id);
         OffsetCommitRequestData commit = commit(group, random.nextInt(3), random.nextInt(100));
@@ -309,12 +311,14 @@ class FootprintTest {
                 bytes += classic.pendingIds().stream()
                         .mapToLong(Footprint::pending)
                         .sum();
-                for (var topic : classic.offsets().all().entrySet()) {
-                    bytes += Footprint.topic(topic.getKey())
-                            + topic.getValue().values().stream()
-                                    .mapToLong(Footprint::offset)
-                                    .sum();
-                }
+                bytes += classic.offsets().all().keySet().stream()
+                        .map(PartitionName::topic)
+                        .distinct()
+                        .mapToLong(Footprint::topic)
+                        .sum();
+                bytes += classic.offsets().all().values().stream()
+                        .mapToLong(Footprint::offset)
+                        .sum();
             }
             ConsumerGroup modern = driver.shard.consumerGroup(id);
             if (modern != null) {

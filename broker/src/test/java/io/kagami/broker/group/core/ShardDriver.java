@@ -66,7 +66,7 @@ public final class ShardDriver {
      * @param committed of a marker: how the producer's transaction ended; null for all others
      */
     @SuppressWarnings("ArrayRecordComponent")
-    private record Row(Long producer, Boolean committed, byte[] key, byte[] value) {
+    record Row(Long producer, Boolean committed, byte[] key, byte[] value) {
         void into(GroupShard shard, long offset) {
             if (committed != null) {
                 shard.onTransactionEnd(producer, committed);
@@ -361,8 +361,8 @@ public final class ShardDriver {
             ClassicGroup group = shard.group(groupId);
             group.offsets()
                     .all()
-                    .forEach((topic, partitions) -> partitions.forEach((partition, commit) ->
-                            map.put(groupId + " " + topic + "-" + partition, commit.toString())));
+                    .forEach((at, commit) ->
+                            map.put(groupId + " " + at.topic() + "-" + at.partition(), commit.toString()));
         }
         return map;
     }
@@ -379,17 +379,18 @@ public final class ShardDriver {
                 .append(' ')
                 .append(group.protocolType());
         text.append(' ').append(group.protocol()).append(' ').append(group.leader());
-        group.members().forEach(m -> text.append("; ")
-                .append(m.id())
-                .append(' ')
-                .append(m.instanceId())
-                .append(' ')
-                .append(m.sessionTimeoutMs())
-                .append(' ')
-                .append(m.rebalanceTimeoutMs())
-                .append(' ')
-                .append(java.util.Arrays.toString(m.metadata(group.protocol())))
-                .append(java.util.Arrays.toString(m.assignment())));
+        group.members()
+                .forEach(m -> text.append("; ")
+                        .append(m.id())
+                        .append(' ')
+                        .append(m.instanceId())
+                        .append(' ')
+                        .append(m.sessionTimeoutMs())
+                        .append(' ')
+                        .append(m.rebalanceTimeoutMs())
+                        .append(' ')
+                        .append(java.util.Arrays.toString(m.metadata(group.protocol())))
+                        .append(java.util.Arrays.toString(m.assignment())));
         return text.toString();
     }
 }

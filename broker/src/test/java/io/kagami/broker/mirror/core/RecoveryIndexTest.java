@@ -21,14 +21,8 @@ class RecoveryIndexTest {
 
     @Test
     void theIndexIsStoredAndSurvivesAWriteWithoutOne() {
-        StateTable table = new StateTable(
-                new HashMap<>(),
-                new HashMap<>(),
-                new HashMap<>(),
-                new HashMap<>(),
-                new HashMap<>(),
-                new HashMap<>(),
-                new HashMap<>());
+        StateTable table =
+                new StateTable(new HashMap<>(), new HashMap<>(), new HashMap<>(), new HashMap<>(), new HashMap<>());
         StoreKey.OfState key = new StoreKey.OfState("m", new Uuid(1, 2), 1, 0);
         int stateEpoch = 0;
         for (PartitionState next : List.of(MIRRORING.recovered(42), MIRRORING)) {

@@ -23,13 +23,7 @@ class StoredFailureTest {
     /** The record's value. The writer must get the state that a later leader reads. */
     private static byte[] write(Notice error, boolean codes) {
         StateTable.Batch batch = new StateTable(
-                        new HashMap<>(),
-                        new HashMap<>(),
-                        new HashMap<>(),
-                        new HashMap<>(),
-                        new HashMap<>(),
-                        new HashMap<>(),
-                        new HashMap<>())
+                        new HashMap<>(), new HashMap<>(), new HashMap<>(), new HashMap<>(), new HashMap<>())
                 .begin();
         PartitionState failed = new PartitionState(Phase.FAILED, 0, Origin.FAILURE, 1, error);
         PartitionState accepted = batch.propose(new StoreKey.OfState("m", Uuid.ONE_UUID, 1, 0), failed, 3, 0, codes);

@@ -83,14 +83,7 @@ class GroupCommitTest {
     }
 
     private static StateTable table() {
-        return new StateTable(
-                new HashMap<>(),
-                new HashMap<>(),
-                new HashMap<>(),
-                new HashMap<>(),
-                new HashMap<>(),
-                new HashMap<>(),
-                new HashMap<>());
+        return new StateTable(new HashMap<>(), new HashMap<>(), new HashMap<>(), new HashMap<>(), new HashMap<>());
     }
 
     private final FakeLog log = new FakeLog();

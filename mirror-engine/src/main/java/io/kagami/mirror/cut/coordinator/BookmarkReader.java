@@ -47,7 +47,7 @@ final class BookmarkReader {
                 || !fits(bookmark.states(), members.states())) {
             return CompletableFuture.completedFuture(null);
         }
-        BookmarkReplay replay = new BookmarkReplay(unchanged(members.scope(), stored), stored.groups());
+        BookmarkReplay replay = new BookmarkReplay(unchanged(members.scope(), stored), stored.transactionalGroups());
         BookmarkReader reader =
                 new BookmarkReader(sourceLogs, replay, mirror.options().cutEntriesMax());
         InternalRecords codec = mirror.internalRecords();

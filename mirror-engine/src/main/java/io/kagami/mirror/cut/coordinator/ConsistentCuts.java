@@ -2,6 +2,7 @@ package io.kagami.mirror.cut.coordinator;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.cut.core.GroupRows;
 import io.kagami.mirror.cut.core.PartitionCut;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.peer.PartitionLeaders;
@@ -214,9 +215,8 @@ public final class ConsistentCuts {
                 ? CoveredOffsets.Limit.NONE
                 : new CoveredOffsets.Limit(
                         stored.ageMs(),
-                        stored.groups().stream()
-                                .filter(group -> stored.topics().containsKey(group.topic()))
-                                .toList());
+                        GroupRows.of(stored.groups().stream()
+                                .filter(group -> stored.topics().containsKey(group.topic()))));
     }
 
     /** See {@link CutRelease#waitingFor}. */
@@ -228,8 +228,9 @@ public final class ConsistentCuts {
     public CompletionStage<Map<MirrorPartition, PartitionCut>> cutOf(List<MirrorPartition> partitions) {
         return stored.settle().thenApply(settled -> {
             Map<MirrorPartition, PartitionCut> cuts = new LinkedHashMap<>();
-            partitions.stream().filter(this::isStoppingAtCut).forEach(id -> stored.partition(id)
-                    .ifPresent(cut -> cuts.put(id, cut)));
+            partitions.stream()
+                    .filter(this::isStoppingAtCut)
+                    .forEach(id -> stored.partition(id).ifPresent(cut -> cuts.put(id, cut)));
             return cuts;
         });
     }
@@ -295,12 +296,13 @@ public final class ConsistentCuts {
         if (plain.isEmpty() || (selection.remaining(List.of()).isEmpty() && !selection.awaitsReceipts())) {
             return CompletableFuture.completedFuture(null);
         }
-        return reviewer.plan(plain).thenCompose(plans -> plans.keySet().stream()
-                .filter(id -> plans.get(id).commits() > 0)
-                .findFirst()
-                .map(id ->
-                        onMissed(StatusCode.CUT_TOPICS_STOPPED.of(id.topic())).thenCompose(noted -> keeper.onSpent(id)))
-                .orElseGet(() -> CompletableFuture.completedFuture(null)));
+        return reviewer.plan(plain)
+                .thenCompose(plans -> plans.keySet().stream()
+                        .filter(id -> plans.get(id).commits() > 0)
+                        .findFirst()
+                        .map(id -> onMissed(StatusCode.CUT_TOPICS_STOPPED.of(id.topic()))
+                                .thenCompose(noted -> keeper.onSpent(id)))
+                        .orElseGet(() -> CompletableFuture.completedFuture(null)));
     }
 
     /** Completes when {@link #reached} and {@link #differences} can tell how the stops of these topics have ended. */
@@ -361,7 +363,7 @@ public final class ConsistentCuts {
                 .map(CutRows.Header::groupsUnset)
                 .filter(names -> !names.isEmpty())
                 .ifPresent(names -> differences.add(StatusCode.CUT_GROUPS_UNSET.of(names)));
-        return differences;
+        return List.copyOf(differences);
     }
 
     /** Whether a consistent failover has stopped the topic, but not at the cut. */

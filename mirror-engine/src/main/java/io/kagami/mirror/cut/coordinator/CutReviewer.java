@@ -157,16 +157,17 @@ record CutReviewer(
         if (inside.stream().noneMatch(topic -> hasTransactions(topic, plans))) {
             return CompletableFuture.completedFuture(Optional.empty());
         }
-        return plans(others).thenApply(left -> selection
-                .stoppedWithoutCut()
-                .or(() -> naming(
-                        StatusCode.CUT_NEEDS_TOPICS,
-                        others,
-                        topic -> hasTransactions(topic, left)
-                                && !(forced
-                                        && (isRefilling(topic)
-                                                || problem(left.get(topic.name()))
-                                                        .isPresent())))));
+        return plans(others)
+                .thenApply(left -> selection
+                        .stoppedWithoutCut()
+                        .or(() -> naming(
+                                StatusCode.CUT_NEEDS_TOPICS,
+                                others,
+                                topic -> hasTransactions(topic, left)
+                                        && !(forced
+                                                && (isRefilling(topic)
+                                                        || problem(left.get(topic.name()))
+                                                                .isPresent())))));
     }
 
     private boolean hasTransactions(LocalTopic topic, Map<String, List<CutPlan>> plans) {
@@ -184,10 +185,12 @@ record CutReviewer(
                         .flatMap(topic -> mirror.partitionsOf(topic).stream())
                         .toList())
                 .thenApply(found -> topics.stream()
-                        .collect(Collectors.toMap(LocalTopic::name, topic -> mirror.partitionsOf(topic).stream()
-                                .map(found::get)
-                                .filter(Objects::nonNull)
-                                .toList())));
+                        .collect(Collectors.toMap(
+                                LocalTopic::name,
+                                topic -> mirror.partitionsOf(topic).stream()
+                                        .map(found::get)
+                                        .filter(Objects::nonNull)
+                                        .toList())));
     }
 
     /** Omits the partitions that are outside the cut. */
@@ -199,10 +202,9 @@ record CutReviewer(
 
     /** An application could not recompute its dropped output from records that retention has deleted since the cut. */
     private Optional<Notice> deletedInput(Map<String, List<CutPlan>> plans) {
-        for (GroupOffsets group : stored.groups()) {
+        for (GroupOffsets group : stored.transactionalGroups()) {
             CutRows.TopicCut cut = stored.topics().get(group.topic());
-            List<CutPlan> logs =
-                    cut != null && group.transactional() ? plans.getOrDefault(group.topic(), List.of()) : List.of();
+            List<CutPlan> logs = cut != null ? plans.getOrDefault(group.topic(), List.of()) : List.of();
             for (int i = 0; i < logs.size(); i++) {
                 GroupPosition kept = group.offsets().get(i);
                 if (kept != null

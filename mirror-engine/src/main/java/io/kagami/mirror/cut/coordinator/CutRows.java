@@ -11,13 +11,14 @@ import io.kagami.mirror.sync.covered.RowCodec;
 import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiPredicate;
+import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.utils.internals.ByteUtils;
@@ -256,8 +257,9 @@ final class CutRows {
         return group.offsets().isEmpty() && !group.transactional()
                 ? null
                 : RowCodec.encode(out -> out.flag(group.transactional())
-                        .list(group.offsets().entrySet(), each -> out.varlong(each.getKey())
-                                .offset(each.getValue())));
+                        .list(
+                                group.offsets().entrySet(),
+                                each -> out.varlong(each.getKey()).offset(each.getValue())));
     }
 
     /** Whether this is the row of a group that has committed no transaction in the topic. The row may be null. */
@@ -265,20 +267,24 @@ final class CutRows {
         return name.startsWith(GROUP) && (row == null || row.get(row.position()) == 0);
     }
 
-    static List<GroupOffsets> groups(Map<String, ByteBuffer> rows) {
-        List<GroupOffsets> groups = new ArrayList<>();
-        rows.forEach((name, row) -> {
-            if (name.startsWith(GROUP)) {
-                String[] parts = name.split("/", 3);
-                ByteBuffer in = row.duplicate();
-                boolean transactional = in.get() != 0;
-                Map<Integer, GroupPosition> offsets = new TreeMap<>();
-                for (int left = ByteUtils.readUnsignedVarint(in); left > 0; left--) {
-                    offsets.put(ByteUtils.readVarint(in), RowCodec.readOffset(in));
-                }
-                groups.add(new GroupOffsets(parts[2], parts[1], transactional, offsets));
-            }
-        });
-        return groups;
+    /** Decodes them one by one. */
+    static Stream<GroupOffsets> groups(Map<String, ByteBuffer> rows, BiPredicate<String, ByteBuffer> which) {
+        return rows.entrySet().stream()
+                .filter(row -> row.getKey().startsWith(GROUP) && which.test(row.getKey(), row.getValue()))
+                .map(row -> group(row.getKey(), row.getValue().duplicate()));
+    }
+
+    static Stream<GroupOffsets> groups(Map<String, ByteBuffer> rows) {
+        return groups(rows, (name, row) -> true);
+    }
+
+    private static GroupOffsets group(String name, ByteBuffer in) {
+        String[] parts = name.split("/", 3);
+        boolean transactional = in.get() != 0;
+        Map<Integer, GroupPosition> offsets = new TreeMap<>();
+        for (int left = ByteUtils.readUnsignedVarint(in); left > 0; left--) {
+            offsets.put(ByteUtils.readVarint(in), RowCodec.readOffset(in));
+        }
+        return new GroupOffsets(parts[2], parts[1], transactional, offsets);
     }
 }

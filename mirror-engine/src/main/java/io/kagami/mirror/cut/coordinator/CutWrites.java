@@ -8,13 +8,15 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /** The offsets of many groups exceed one atomic write. This divides a change of the stored cut into writes that fit. */
 final class CutWrites {
     /** Leaves room for the header, and for what the store adds to each row. */
     static final int BYTES_MAX = FailoverStore.WRITE_BYTES_MAX / 2;
+
+    /** The store makes some objects for each row of a write, so it gets no more than this unless they are inseparable. */
+    private static final int ROWS_MAX = 10_000;
 
     private CutWrites() {}
 
@@ -25,16 +27,21 @@ final class CutWrites {
      * @param separable whether a row can be written after the others; the first write has all that cannot
      */
     static List<Map<String, ByteBuffer>> divide(Map<String, ByteBuffer> changes, Predicate<String> separable) {
-        Map<String, ByteBuffer> write = new TreeMap<>(changes);
-        write.keySet().removeIf(separable);
+        Map<String, ByteBuffer> write = FailoverStore.newRows();
+        for (Map.Entry<String, ByteBuffer> row : changes.entrySet()) {
+            if (!separable.test(row.getKey())) {
+                write.put(row.getKey(), row.getValue());
+            }
+        }
         long bytes =
                 requireFit(write.entrySet().stream().mapToLong(CutWrites::bytes).sum());
+
         List<Map<String, ByteBuffer>> writes = new ArrayList<>(List.of(write));
         for (Map.Entry<String, ByteBuffer> row : changes.entrySet()) {
             if (separable.test(row.getKey())) {
                 long rowBytes = requireFit(bytes(row));
-                if (bytes + rowBytes > BYTES_MAX) {
-                    write = new TreeMap<>();
+                if (bytes + rowBytes > BYTES_MAX || write.size() >= ROWS_MAX) {
+                    write = FailoverStore.newRows();
                     writes.add(write);
                     bytes = 0;
                 }

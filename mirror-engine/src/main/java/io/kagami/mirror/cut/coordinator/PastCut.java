@@ -44,7 +44,7 @@ public record PastCut(long atMs, Map<String, List<PartitionCut>> partitions, Lis
         return Optional.of(new PastCut(
                 header.atMs(),
                 partitions,
-                CutRows.groups(rows).stream()
+                CutRows.groups(rows)
                         .filter(group -> topics.containsKey(group.topic()))
                         .toList()));
     }

@@ -8,11 +8,12 @@ import io.kagami.mirror.cut.coordinator.CutRows.TopicCut;
 import io.kagami.mirror.cut.coordinator.core.Bookmark;
 import io.kagami.mirror.cut.coordinator.core.NeededInput;
 import io.kagami.mirror.cut.coordinator.core.ProvenCut;
-import io.kagami.mirror.cut.core.GroupOffsets;
+import io.kagami.mirror.cut.core.GroupRows;
 import io.kagami.mirror.cut.core.PartitionCut;
 import io.kagami.mirror.cut.core.TopicStanding;
 import io.kagami.mirror.cut.core.TopicStanding.Place;
 import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.ports.FailoverStore;
 import io.kagami.mirror.ports.FailoverStore.Table;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.MirrorPartition;
@@ -51,7 +52,7 @@ final class StoredCut {
     private final Flow flow;
     private final Flow.Gate turns;
     /** Without the header. */
-    private final Map<String, ByteBuffer> rows = new TreeMap<>();
+    private final Map<String, ByteBuffer> rows = FailoverStore.newRows();
 
     private final NeededInput input = new NeededInput();
 
@@ -88,7 +89,8 @@ final class StoredCut {
     }
 
     private void onLoaded(Map<String, ByteBuffer> stored) {
-        List.copyOf(rows.keySet()).forEach(name -> put(name, null));
+        rows.clear();
+        checksum = 0;
         stored.forEach(this::put);
         anyStored = !stored.isEmpty();
         header = stored.containsKey(CutRows.HEADER) ? CutRows.header(stored.get(CutRows.HEADER)) : null;
@@ -100,7 +102,7 @@ final class StoredCut {
         atMs = header == null
                 ? 0
                 : mirror.executor().elapsedMs() - Math.abs(mirror.executor().nowMs() - header.atMs());
-        input.onStored(header == null ? List.of() : groups(), true, atMs);
+        input.onStored(header == null ? List.of() : transactionalGroups(), true, atMs);
         loaded = true;
     }
 
@@ -114,8 +116,8 @@ final class StoredCut {
 
     private void put(String name, ByteBuffer value) {
         if (!name.equals(CutRows.HEADER)) {
-            checksum += checksum(name, value) - checksum(name, rows.get(name));
-            rows.compute(name, (any, earlier) -> value);
+            ByteBuffer earlier = value == null ? rows.remove(name) : rows.put(name, value);
+            checksum += checksum(name, value) - checksum(name, earlier);
         }
     }
 
@@ -200,8 +202,13 @@ final class StoredCut {
         return header().map(any -> rows.get(CutRows.BOOKMARK)).map(CutRows::bookmark);
     }
 
-    List<GroupOffsets> groups() {
-        return CutRows.groups(rows);
+    /** A copy, as is the next. */
+    GroupRows groups() {
+        return GroupRows.of(CutRows.groups(rows));
+    }
+
+    GroupRows transactionalGroups() {
+        return GroupRows.of(CutRows.groups(rows, (name, row) -> !CutRows.isPlainGroup(name, row)));
     }
 
     /** See {@link NeededInput}. The offsets have moved within this time before the cut. */
@@ -231,7 +238,7 @@ final class StoredCut {
             if (!allowed.getAsBoolean() || (header == null && !whole)) {
                 return CompletableFuture.completedFuture(false);
             }
-            Map<String, ByteBuffer> changes = whole ? deletions() : new TreeMap<>();
+            Map<String, ByteBuffer> changes = whole ? deletions() : FailoverStore.newRows();
             boolean hasStandings = mirror.cluster().supports(Feature.CUT_STANDINGS);
             Map<String, TopicStanding> places = new HashMap<>(cut.standings());
             Map<String, TopicCut> next = new LinkedHashMap<>();
@@ -323,7 +330,7 @@ final class StoredCut {
     }
 
     private Map<String, ByteBuffer> deletions() {
-        Map<String, ByteBuffer> changes = new TreeMap<>();
+        Map<String, ByteBuffer> changes = FailoverStore.newRows();
         rows.keySet().forEach(name -> changes.put(name, null));
         return changes;
     }
@@ -354,11 +361,11 @@ final class StoredCut {
     }
 
     private Map<String, ByteBuffer> removal(String topic) {
-        Map<String, ByteBuffer> changes = new TreeMap<>();
+        Map<String, ByteBuffer> changes = FailoverStore.newRows();
         changes.put(CutRows.topicRow(topic), null);
         changes.put(
                 CutRows.standingRow(topic), CutRows.bytes(new TopicStanding(Place.OUTSIDE, isTransactional(topic))));
-        groups().stream()
+        CutRows.groups(rows)
                 .filter(group -> group.topic().equals(topic))
                 .forEach(group -> changes.put(CutRows.groupRow(group), null));
         if (isTransactional(topic)) {

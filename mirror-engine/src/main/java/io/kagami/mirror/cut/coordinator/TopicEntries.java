@@ -8,6 +8,7 @@ import io.kagami.mirror.cut.coordinator.core.Copying;
 import io.kagami.mirror.cut.coordinator.core.TrackedTopics;
 import io.kagami.mirror.source.SourceLogs;
 import io.kagami.mirror.source.SourceOffsets;
+import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import io.kagami.protocol.client.admin.OffsetQuery;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
@@ -127,9 +128,11 @@ final class TopicEntries {
         List<Runnable> results = new ArrayList<>();
         finish = null;
         mirror.onLoop(
-                preparation.run(
-                        Set.copyOf(partitions(topics)),
-                        (group, committed, pending) -> results.add(() -> tracked.onFetched(group, committed, pending))),
+                preparation.run(Set.copyOf(partitions(topics)), (group, committed, pending) -> {
+                    Map<PartitionName, GroupPosition> packed = GroupPosition.pack(committed);
+                    Set<PartitionName> withheld = Set.copyOf(pending);
+                    results.add(() -> tracked.onFetched(group, packed, withheld));
+                }),
                 done -> finish = () -> {
                     problem = null;
                     results.forEach(Runnable::run);

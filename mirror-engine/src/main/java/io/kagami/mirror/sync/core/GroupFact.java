@@ -1,12 +1,15 @@
 package io.kagami.mirror.sync.core;
 
+import io.kagami.mirror.core.packed.Codec;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.sync.offsets.core.SyncedOffset;
-import java.util.Collection;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 
 /**
@@ -47,18 +50,21 @@ public sealed interface GroupFact {
     }
 
     /** Those of a mirror's facts that describe a group or an offset which is no longer stored. */
-    static List<GroupFact> obsolete(Collection<GroupFact> all) {
+    static List<GroupFact> obsolete(Stream<GroupFact> all) {
+        List<GroupFact> others = new ArrayList<>();
         Set<String> groups = new HashSet<>();
-        Set<SyncedOffsets.Key> goneTimes = new HashSet<>();
-        for (GroupFact fact : all) {
+        Set<SyncedOffsets.Key> goneTimes = Collections.newSetFromMap(SyncedOffsets.Key.newMap(Codec.MEMBER));
+        all.forEach(fact -> {
             if (fact instanceof Offset offset) {
                 groups.add(offset.key().group());
                 if (offset.value().state() == SyncedOffset.State.GONE) {
                     goneTimes.add(Gone.keyOf(offset.key()));
                 }
+            } else {
+                others.add(fact);
             }
-        }
-        return all.stream()
+        });
+        return others.stream()
                 .filter(fact -> isObsolete(fact, groups.contains(fact.key().group()), goneTimes))
                 .toList();
     }

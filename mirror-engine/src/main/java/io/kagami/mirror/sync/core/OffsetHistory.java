@@ -1,5 +1,7 @@
 package io.kagami.mirror.sync.core;
 
+import io.kagami.mirror.core.packed.Codec;
+import io.kagami.mirror.core.packed.Fields;
 import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,6 +16,19 @@ import java.util.Optional;
 public record OffsetHistory(List<Entry> entries) {
     /** @param round the first whose end offsets were read after the value */
     public record Entry(long round, GroupPosition value) {}
+
+    public static final Codec<OffsetHistory> PACKED = new Codec<>(
+            (out, history) -> history.entries.forEach(
+                    entry -> GroupPosition.PACKED.write(out.number(entry.round()), entry.value())),
+            OffsetHistory::read);
+
+    private static OffsetHistory read(Fields in) {
+        List<Entry> entries = new ArrayList<>(2);
+        while (in.hasMore()) {
+            entries.add(new Entry(in.number(), GroupPosition.PACKED.read(in)));
+        }
+        return new OffsetHistory(entries);
+    }
 
     public static OffsetHistory of(long round, GroupPosition value) {
         return new OffsetHistory(List.of(new Entry(round, value)));

@@ -2,6 +2,7 @@ package io.kagami.mirror.sync.covered;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.Feature;
+import io.kagami.mirror.core.packed.OffsetMap;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.SyncedOffsets;
@@ -23,7 +24,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
-import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 
@@ -48,7 +48,7 @@ public final class Coverage implements GroupSync.Listener {
     private final LongSupplier clock;
 
     /** The offsets of the running sync. */
-    private final Map<SyncedOffsets.Key, GroupPosition> reading = new HashMap<>();
+    private final OffsetMap<SyncedOffsets.Key, Uuid, GroupPosition> reading = newOffsets();
     /** When topics were forgotten since the last sync has ended, on the monotonic clock. */
     private final Map<Uuid, Long> forgottenAtMs = new HashMap<>();
     /** What the syncs since the last round have found; null if none has ended. */
@@ -57,12 +57,12 @@ public final class Coverage implements GroupSync.Listener {
     private Runnable discover = () -> {};
     private boolean busy;
     /** The offsets for whose round the running survey is. */
-    private Map<SyncedOffsets.Key, GroupPosition> surveyed = new HashMap<>();
+    private OffsetMap<SyncedOffsets.Key, Uuid, GroupPosition> surveyed = newOffsets();
 
     private long observedAtMs;
 
     private static final class Batch {
-        private final Map<SyncedOffsets.Key, GroupPosition> offsets = new HashMap<>();
+        private final OffsetMap<SyncedOffsets.Key, Uuid, GroupPosition> offsets = newOffsets();
         private final Map<Uuid, Long> syncedAtMs = new HashMap<>();
         private boolean anyComplete;
         private boolean anyPartial;
@@ -87,9 +87,19 @@ public final class Coverage implements GroupSync.Listener {
 
     @Override
     public void onRead(SyncedOffsets.Key key, GroupPosition value, long startedAtMs) {
-        if (startedAtMs >= forgottenAtMs.getOrDefault(key.topicId(), Long.MIN_VALUE) && (busy || isNew(key, value))) {
+        if (startedAtMs >= forgottenAtMs.getOrDefault(key.topicId(), Long.MIN_VALUE)
+                && (isNew(key, value) || isUnderWay(key))) {
             reading.put(key, value);
         }
+    }
+
+    private static OffsetMap<SyncedOffsets.Key, Uuid, GroupPosition> newOffsets() {
+        return SyncedOffsets.Key.newMap(GroupPosition.PACKED);
+    }
+
+    /** Whether an earlier value of the offset has yet to reach the store. */
+    private boolean isUnderWay(SyncedOffsets.Key key) {
+        return surveyed.containsKey(key) || (waiting != null && waiting.offsets.containsKey(key));
     }
 
     private boolean isNew(SyncedOffsets.Key key, GroupPosition value) {
@@ -153,12 +163,12 @@ public final class Coverage implements GroupSync.Listener {
 
     /** Drops the topic's offsets, including those that are still on their way into a round. */
     void forget(Uuid topicId) {
-        Predicate<SyncedOffsets.Key> ofTopic = key -> key.topicId().equals(topicId);
+
         forgottenAtMs.put(topicId, mirror.executor().elapsedMs());
-        reading.keySet().removeIf(ofTopic);
-        surveyed.keySet().removeIf(ofTopic);
+        reading.removeTopic(topicId);
+        surveyed.removeTopic(topicId);
         if (waiting != null) {
-            waiting.offsets.keySet().removeIf(ofTopic);
+            waiting.offsets.removeTopic(topicId);
         }
         store.retainOffsets(topicId, key -> false);
     }
@@ -180,12 +190,14 @@ public final class Coverage implements GroupSync.Listener {
 
     private void readEnds(Batch batch) {
         long readAtMs = clock.getAsLong();
-        new SourceSurveys(mirror, source).read(topics(), readAtMs).thenAccept(survey -> statuses()
-                .thenAccept(statuses -> onSurvey(batch, readAtMs, survey, progress(statuses))));
+        new SourceSurveys(mirror, source)
+                .read(topics(), readAtMs)
+                .thenAccept(survey ->
+                        statuses().thenAccept(statuses -> onSurvey(batch, readAtMs, survey, progress(statuses))));
     }
 
     private void onSurvey(Batch batch, long readAtMs, SourceSurvey survey, List<TopicProgress> progress) {
-        surveyed = new HashMap<>();
+        surveyed = newOffsets();
         if (!batch.offsets.isEmpty()) {
             store.addRound(batch.offsets, readAtMs, batch.syncedAtMs);
         }
@@ -253,8 +265,10 @@ public final class Coverage implements GroupSync.Listener {
                         .filter(part -> part.id().topicId().equals(topic.topicId()))
                         .forEach(part -> partitions.set(part.id().partition(), progress(topic, part)));
             } else {
-                store.choice(topic.topicId()).ifPresent(choice -> IntStream.range(0, topic.partitions())
-                        .forEach(i -> partitions.set(i, Progress.halted(choice.stableOffset(i), Shortfall.STOPPED))));
+                store.choice(topic.topicId())
+                        .ifPresent(choice -> IntStream.range(0, topic.partitions())
+                                .forEach(i ->
+                                        partitions.set(i, Progress.halted(choice.stableOffset(i), Shortfall.STOPPED))));
             }
             progress.add(new TopicProgress(topic.topicId(), topic.name(), partitions));
         }

@@ -60,7 +60,7 @@ public final class CoveredOffsets {
     }
 
     /** Offsets of this age, which the groups must not pass even if later ones are covered. */
-    public record Limit(long ageMs, List<GroupOffsets> offsets) {
+    public record Limit(long ageMs, Collection<GroupOffsets> offsets) {
         public static final Limit NONE = new Limit(0, List.of());
     }
 
@@ -130,7 +130,7 @@ public final class CoveredOffsets {
 
     /** Returns the limit's offsets that are below the chosen ones, and changes the choices of their topics to go back to them. */
     private Map<SyncedOffsets.Key, GroupPosition> applyLimit(Map<Uuid, StopChoice> choices, Limit limit) {
-        Map<SyncedOffsets.Key, GroupPosition> lower = new HashMap<>();
+        Map<SyncedOffsets.Key, GroupPosition> lower = SyncedOffsets.Key.newMap(GroupPosition.PACKED);
         for (GroupOffsets group : limit.offsets()) {
             Uuid id = mirror.cluster()
                     .topic(group.topic())

@@ -3,6 +3,8 @@ package io.kagami.mirror.sync.covered;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Feature;
+import io.kagami.mirror.core.packed.Codec;
+import io.kagami.mirror.core.packed.OffsetMap;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.FailoverStore.Table;
 import io.kagami.mirror.ports.LocalCluster.Refused;
@@ -30,6 +32,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
@@ -42,21 +45,12 @@ import org.slf4j.LoggerFactory;
 public final class CoveredStore {
     private static final Logger LOG = LoggerFactory.getLogger(CoveredStore.class);
     private static final int BYTES_PER_WRITE = 1 << 20;
+    private static final int ROWS_PER_WRITE = 10_000;
 
     /** Beyond these numbers of characters, offsets are kept without their metadata. */
     private static final int METADATA_MAX = 8 << 20;
 
     private static final int ROW_METADATA_MAX = 1 << 20;
-
-    private record Row(Uuid topicId, String group) {
-        static Row of(SyncedOffsets.Key key) {
-            return new Row(key.topicId(), key.group());
-        }
-
-        String name() {
-            return CoveredRows.GROUP + topicId + "/" + group;
-        }
-    }
 
     /** @param value null deletes the row */
     private record Write(String name, Supplier<ByteBuffer> value, Runnable failed) {}
@@ -64,13 +58,16 @@ public final class CoveredStore {
     private final MirrorContext mirror;
     private final Flow flow;
     private final Flow.Gate turns;
-    private final Map<Uuid, Map<String, Map<Integer, OffsetHistory>>> histories = new HashMap<>();
+    private final OffsetMap<SyncedOffsets.Key, Uuid, OffsetHistory> histories =
+            SyncedOffsets.Key.newMap(OffsetHistory.PACKED);
     private final Map<Uuid, StopChoice> choices = new HashMap<>();
     /** By topic and partition, where the last padded retention gap ends. */
     private final Map<Uuid, Map<Integer, Long>> paddingEnds = new HashMap<>();
 
     private final Set<Uuid> changedPaddings = new LinkedHashSet<>();
-    private final Set<Row> changedRows = new LinkedHashSet<>();
+    /** By the key of partition 0. */
+    private Map<SyncedOffsets.Key, Boolean> changedRows = SyncedOffsets.Key.newMap(Codec.MEMBER);
+
     private final Set<Uuid> changedChoices = new LinkedHashSet<>();
     /** A null value is a round whose write has failed. */
     private final Map<Long, SyncRound> storedRounds = new TreeMap<>();
@@ -101,24 +98,33 @@ public final class CoveredStore {
                 paddingEnds.put(Uuid.fromString(parts[1]), CoveredRows.paddingEnds(value));
             } else if (name.startsWith(CoveredRows.GROUP)) {
                 Map<Integer, OffsetHistory> partitions = CoveredRows.histories(value);
-                ofTopic(Uuid.fromString(parts[1])).put(LongNames.share(parts[2]), partitions);
-                metadata += metadata(partitions);
-                partitions.values().forEach(history -> history.entries()
-                        .forEach(entry -> lastId = Math.max(lastId, entry.round())));
+                Uuid topicId = Uuid.fromString(parts[1]);
+                partitions.forEach(
+                        (partition, history) -> set(new SyncedOffsets.Key(parts[2], topicId, partition), history));
+                partitions
+                        .values()
+                        .forEach(history ->
+                                history.entries().forEach(entry -> lastId = Math.max(lastId, entry.round())));
             }
         });
         rounds = new SyncRounds(storedRounds.values());
     }
 
-    private Map<String, Map<Integer, OffsetHistory>> ofTopic(Uuid topicId) {
-        return histories.computeIfAbsent(topicId, any -> new HashMap<>());
+    /** @param history null removes it */
+    private void set(SyncedOffsets.Key key, OffsetHistory history) {
+        metadata += metadata(history) - metadata(history == null ? histories.remove(key) : histories.put(key, history));
     }
 
-    private static long metadata(Map<Integer, OffsetHistory> partitions) {
-        return partitions.values().stream()
-                .flatMap(history -> history.entries().stream())
-                .mapToLong(entry -> entry.value().metadata().length())
-                .sum();
+    private static long metadata(OffsetHistory history) {
+        return history == null
+                ? 0
+                : history.entries().stream()
+                        .mapToLong(entry -> entry.value().metadata().length())
+                        .sum();
+    }
+
+    private void onChanged(SyncedOffsets.Key key) {
+        changedRows.put(new SyncedOffsets.Key(key.group(), key.topicId(), 0), true);
     }
 
     /** The next {@link #flush} stores their changes. */
@@ -126,22 +132,16 @@ public final class CoveredStore {
         return rounds;
     }
 
-    private Map<Integer, OffsetHistory> partitions(Row row) {
-        return histories.getOrDefault(row.topicId(), Map.of()).getOrDefault(row.group(), Map.of());
-    }
-
     Optional<OffsetHistory> history(SyncedOffsets.Key key) {
-        return Optional.ofNullable(partitions(Row.of(key)).get(key.partition()));
+        return Optional.ofNullable(histories.get(key));
     }
 
     /** Begins a round with the offsets that have changed. */
-    void addRound(Map<SyncedOffsets.Key, GroupPosition> offsets, long readAtMs, Map<Uuid, Long> syncedAtMs) {
+    void addRound(
+            OffsetMap<SyncedOffsets.Key, Uuid, GroupPosition> offsets, long readAtMs, Map<Uuid, Long> syncedAtMs) {
         long id = ++lastId;
         List<Long> ids = rounds.all().stream().map(SyncRound::id).toList();
-        Map<Row, Map<Integer, GroupPosition>> byRow = new HashMap<>();
-        offsets.forEach((key, value) ->
-                byRow.computeIfAbsent(Row.of(key), any -> new HashMap<>()).put(key.partition(), value));
-        byRow.forEach((row, values) -> {
+        offsets.forEachRow((row, values) -> {
             NavigableSet<Long> kept = new TreeSet<>(ids);
             choice(row.topicId()).ifPresent(choice -> kept.add(choice.round()));
             add(row, values, id, kept);
@@ -149,22 +149,22 @@ public final class CoveredStore {
         rounds.add(id, readAtMs, syncedAtMs);
     }
 
-    private void add(Row row, Map<Integer, GroupPosition> values, long id, NavigableSet<Long> kept) {
-        Map<Integer, OffsetHistory> partitions =
-                ofTopic(row.topicId()).computeIfAbsent(row.group(), any -> new TreeMap<>());
-        long before = metadata(partitions);
+    private void add(SyncedOffsets.Key row, Map<Integer, GroupPosition> values, long id, NavigableSet<Long> kept) {
+        Map<Integer, OffsetHistory> partitions = histories.row(row.topicId(), row.group());
+        long before =
+                partitions.values().stream().mapToLong(CoveredStore::metadata).sum();
         long added = values.values().stream()
                 .mapToLong(value -> value.metadata().length())
                 .sum();
         boolean fits = before + added <= ROW_METADATA_MAX && metadata + added <= METADATA_MAX;
         values.forEach((partition, read) -> {
             GroupPosition value = fits ? read : read.withoutMetadata();
-            partitions.compute(
-                    partition,
-                    (any, history) -> history == null ? OffsetHistory.of(id, value) : history.with(id, value, kept));
+            OffsetHistory history = partitions.get(partition);
+            set(
+                    new SyncedOffsets.Key(row.group(), row.topicId(), partition),
+                    history == null ? OffsetHistory.of(id, value) : history.with(id, value, kept));
         });
-        metadata += metadata(partitions) - before;
-        changedRows.add(row);
+        onChanged(row);
     }
 
     /**
@@ -180,50 +180,42 @@ public final class CoveredStore {
                 .orElse(0);
         Map<String, Map<Integer, GroupPosition>> offsets = new TreeMap<>();
         histories
-                .getOrDefault(topicId, Map.of())
-                .forEach((group, partitions) -> partitions.forEach((partition, history) ->
-                        offsets.computeIfAbsent(group, any -> new TreeMap<>()).put(partition, history.nearest(round))));
+                .ofTopic(topicId)
+                .forEach(each -> offsets.computeIfAbsent(each.getKey().group(), any -> new TreeMap<>())
+                        .put(each.getKey().partition(), each.getValue().nearest(round)));
         return offsets;
     }
 
     boolean hasOffsets(Uuid topicId) {
-        return histories.containsKey(topicId);
+        return histories.hasTopic(topicId);
     }
 
     boolean hasOffsets(Uuid topicId, long round) {
-        return histories.getOrDefault(topicId, Map.of()).values().stream()
-                .flatMap(partitions -> partitions.values().stream())
-                .anyMatch(history -> history.at(round).isPresent());
+        return histories
+                .ofTopic(topicId)
+                .anyMatch(each -> each.getValue().at(round).isPresent());
     }
 
     /** Makes the offset the value of all rounds. */
     void fix(SyncedOffsets.Key key, GroupPosition offset) {
-        Map<Integer, OffsetHistory> partitions =
-                ofTopic(key.topicId()).computeIfAbsent(key.group(), any -> new TreeMap<>());
-        OffsetHistory replaced = partitions.put(key.partition(), OffsetHistory.of(0, offset));
-        metadata += offset.metadata().length();
-        metadata -= replaced == null ? 0 : metadata(Map.of(key.partition(), replaced));
-        changedRows.add(Row.of(key));
+        set(key, OffsetHistory.of(0, offset));
+        onChanged(key);
     }
 
-    Set<Uuid> topicIds() {
-        return Set.copyOf(histories.keySet());
+    List<Uuid> topicIds() {
+        return histories.topics();
     }
 
     /** Drops the other offsets of the topic, and all rounds with the last offset of the mirror. */
     void retainOffsets(Uuid topicId, Predicate<SyncedOffsets.Key> needed) {
-        ofTopic(topicId).entrySet().removeIf(group -> {
-            Map<Integer, OffsetHistory> partitions = group.getValue();
-            metadata -= metadata(partitions);
-            if (partitions
-                    .keySet()
-                    .removeIf(partition -> !needed.test(new SyncedOffsets.Key(group.getKey(), topicId, partition)))) {
-                changedRows.add(new Row(topicId, group.getKey()));
-            }
-            metadata += metadata(partitions);
-            return partitions.isEmpty();
-        });
-        histories.remove(topicId, Map.of());
+        histories
+                .ofTopic(topicId)
+                .map(Map.Entry::getKey)
+                .filter(needed.negate())
+                .forEach(key -> {
+                    set(key, null);
+                    onChanged(key);
+                });
         if (histories.isEmpty()) {
             rounds.clear();
         }
@@ -267,7 +259,8 @@ public final class CoveredStore {
     /** Writes what has changed. It also completes after a failure, which the next call makes up for. */
     CompletableFuture<Void> flush() {
         return turns.run(() -> {
-            Iterator<Write> writes = takeWrites().iterator();
+            Iterator<Write> writes = Stream.concat(takeOffsetWrites(), takeOtherWrites().stream())
+                    .iterator();
             return flow.iterate(writes, rest -> !rest.hasNext(), this::writeSome)
                     .thenAccept(done -> {});
         });
@@ -282,16 +275,22 @@ public final class CoveredStore {
         });
     }
 
+    private Stream<Write> takeOffsetWrites() {
+        Set<SyncedOffsets.Key> rows = changedRows.keySet();
+        changedRows = SyncedOffsets.Key.newMap(Codec.MEMBER);
+        return rows.stream()
+                .map(row -> new Write(
+                        CoveredRows.GROUP + row.topicId() + "/" + row.group(),
+                        () -> {
+                            Map<Integer, OffsetHistory> partitions = histories.row(row.topicId(), row.group());
+                            return partitions.isEmpty() ? null : CoveredRows.bytes(partitions);
+                        },
+                        () -> onChanged(row)));
+    }
+
     /** A round is written after its offsets, and before its predecessors are deleted. */
-    private List<Write> takeWrites() {
+    private List<Write> takeOtherWrites() {
         List<Write> writes = new ArrayList<>();
-        for (Row row : changedRows) {
-            writes.add(new Write(
-                    row.name(),
-                    () -> partitions(row).isEmpty() ? null : CoveredRows.bytes(partitions(row)),
-                    () -> changedRows.add(row)));
-        }
-        changedRows.clear();
         Set<Long> dropped = new TreeSet<>(storedRounds.keySet());
         boolean storesAbsent = mirror.cluster().supports(Feature.ABSENT_PARTITIONS);
         for (SyncRound whole : rounds.all()) {
@@ -328,7 +327,7 @@ public final class CoveredStore {
         List<Write> some = new ArrayList<>();
         Map<String, ByteBuffer> rows = new LinkedHashMap<>();
         long bytes = 0;
-        while (rest.hasNext() && bytes < BYTES_PER_WRITE) {
+        while (rest.hasNext() && bytes < BYTES_PER_WRITE && some.size() < ROWS_PER_WRITE) {
             Write write = rest.next();
             ByteBuffer value = write.value().get();
             some.add(write);
@@ -338,8 +337,8 @@ public final class CoveredStore {
         return flow.on(mirror.failovers().write(mirror.name(), Table.COVERED, rows))
                 .handle((written, failure) -> {
                     if (failure != null) {
-                        rest.forEachRemaining(some::add);
                         some.forEach(write -> write.failed().run());
+                        rest.forEachRemaining(write -> write.failed().run());
                     }
                     if (failure != null && !failing) {
                         LOG.atWarn()

@@ -4,7 +4,9 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.packed.GroupTopic;
 import io.kagami.mirror.cut.core.GroupOffsets;
+import io.kagami.mirror.cut.core.GroupRows;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.loop.Stages;
@@ -62,13 +64,14 @@ public final class CutOffsetReset {
      */
     public record Outcome(String unset, Notice problem, List<String> running) {}
 
-    private record Row(String group, String topic) {}
+    /** @param kept null if the cut has no offsets of the group in the topic */
+    private record Row(String group, String topic, GroupOffsets kept) {}
 
     private final MirrorContext mirror;
     private final SyncedGroups synced;
     private final Flow flow;
     private final OffsetCommits commits;
-    private final Map<Row, GroupOffsets> cut = new HashMap<>();
+    private final GroupRows cut;
     private final Predicate<MirrorPartition> isNew;
     private final Predicate<String> lacksRoom;
     private final Map<String, Standing> standings = new HashMap<>();
@@ -79,7 +82,7 @@ public final class CutOffsetReset {
     /** By group, the reads and changes that have not succeeded yet. */
     private final Map<String, Integer> pending = new TreeMap<>();
 
-    private final Map<SyncedOffsets.Key, SyncedOffset> toStore = new HashMap<>();
+    private final Map<SyncedOffsets.Key, SyncedOffset> toStore = SyncedOffsets.Key.newMap(SyncedOffset.PACKED);
     /** The offsets that this run gives to transactional groups. */
     private final Map<String, Map<PartitionName, Long>> given = new HashMap<>();
     /** The transactional groups with members that could still commit work from before the cut. */
@@ -90,6 +93,7 @@ public final class CutOffsetReset {
     private String unavailable;
 
     /**
+     * @param cut it is changed
      * @param isNew whether the partition was added after the cut
      * @param lacksRoom whether the last sync has found no room for some of the topic's offsets
      */
@@ -97,7 +101,7 @@ public final class CutOffsetReset {
             MirrorContext mirror,
             PartitionLeaders leaders,
             SyncedGroups synced,
-            List<GroupOffsets> offsets,
+            GroupRows cut,
             Predicate<MirrorPartition> isNew,
             Predicate<String> lacksRoom) {
         this.mirror = mirror;
@@ -106,7 +110,7 @@ public final class CutOffsetReset {
         this.commits = new OffsetCommits(mirror, leaders);
         this.isNew = isNew;
         this.lacksRoom = lacksRoom;
-        offsets.forEach(group -> cut.put(new Row(group.group(), group.topic()), group));
+        this.cut = cut;
     }
 
     /** What {@link #run} would find for these topics. It changes nothing. */
@@ -116,7 +120,8 @@ public final class CutOffsetReset {
                 topics.stream().collect(Collectors.toMap(LocalTopic::name, mirror::partitionsOf));
         Set<String> crowded = names.stream().filter(lacksRoom).collect(Collectors.toSet());
         return read(partitions, false).thenCompose(rows -> {
-            for (Row row : rows) {
+            for (GroupTopic key : rows) {
+                Row row = row(key);
                 for (MirrorPartition id : partitions.get(row.topic())) {
                     boolean follows = follows(row, id);
                     if (follows && target(row, id) == null) {
@@ -143,11 +148,11 @@ public final class CutOffsetReset {
         Map<String, List<MirrorPartition>> partitions =
                 byId.keySet().stream().collect(Collectors.groupingBy(MirrorPartition::topic));
         return read(partitions, last)
-                .thenCompose(rows -> {
-                    rows.forEach(row -> partitions.get(row.topic()).forEach(id -> byId.get(id)
-                            .forEach(log -> decide(row, log))));
-                    return commits.run();
-                })
+                .thenCompose(rows -> commits.run(
+                        rows.stream().map(this::row).iterator(),
+                        row -> partitions
+                                .get(row.topic())
+                                .forEach(id -> byId.get(id).forEach(log -> decide(row, log)))))
                 .thenCompose(failures -> {
                     failures.forEach(failure -> commitFailure = failure.notice().cause());
                     commits.refused().forEach(key -> blocked.put(key.group(), NO_ROOM));
@@ -178,8 +183,9 @@ public final class CutOffsetReset {
     }
 
     private List<String> transactionalGroups(Predicate<Row> which) {
-        return cut.keySet().stream()
-                .filter(this::isTransactional)
+        return cut.stream()
+                .filter(GroupOffsets::transactional)
+                .map(kept -> new Row(kept.group(), kept.topic(), kept))
                 .filter(which)
                 .map(Row::group)
                 .distinct()
@@ -241,29 +247,41 @@ public final class CutOffsetReset {
      * Completes with the rows of the groups that it has read. The listing omits a group without offsets, and fails if any coordinator does, so the
      * remaining groups are requested by name.
      */
-    private CompletableFuture<List<Row>> read(Map<String, List<MirrorPartition>> partitions, boolean last) {
-        cut.keySet().removeIf(row -> !partitions.containsKey(row.topic()));
+    private CompletableFuture<Set<GroupTopic>> read(Map<String, List<MirrorPartition>> partitions, boolean last) {
+        cut.retainTopics(partitions.keySet());
         return readAll(partitions.keySet()).thenCompose(listed -> {
             if (unavailable != null && !last) {
-                return CompletableFuture.completedFuture(List.of());
+                return CompletableFuture.completedFuture(Set.of());
             }
-            Set<Row> rows = new HashSet<>(cut.keySet());
+            Set<GroupTopic> rows = GroupTopic.newSet();
+            rows.addAll(cut.keys());
             standings.forEach((group, standing) ->
-                    standing.offsets().keySet().forEach(at -> rows.add(new Row(group, at.topic()))));
-            partitions.keySet().forEach(topic -> synced.groupsOf(List.of(topic))
-                    .forEach(group -> rows.add(new Row(group, topic))));
+                    standing.offsets().keySet().forEach(at -> rows.add(new GroupTopic(group, at.topic()))));
+            partitions
+                    .keySet()
+                    .forEach(topic ->
+                            synced.groupsOf(List.of(topic)).forEach(group -> rows.add(new GroupTopic(group, topic))));
             Map<String, List<PartitionName>> unlisted = new TreeMap<>();
-            rows.stream().filter(row -> !standings.containsKey(row.group())).forEach(row -> partitions
-                    .get(row.topic())
-                    .forEach(id -> unlisted.computeIfAbsent(row.group(), group -> new ArrayList<>())
-                            .add(id.at())));
+            rows.stream()
+                    .filter(row -> !standings.containsKey(row.group()))
+                    .forEach(row -> partitions
+                            .get(row.topic())
+                            .forEach(id -> unlisted.computeIfAbsent(row.group(), group -> new ArrayList<>())
+                                    .add(id.at())));
             return Tasks.all(unlisted.keySet().stream()
                             .map(group -> readGroup(group, unlisted.get(group)))
                             .toList())
-                    .thenApply(done -> rows.stream()
-                            .filter(row -> standings.containsKey(row.group()))
-                            .toList());
+                    .thenApply(done -> {
+                        if (!standings.keySet().containsAll(unlisted.keySet())) {
+                            rows.removeIf(row -> !standings.containsKey(row.group()));
+                        }
+                        return rows;
+                    });
         });
+    }
+
+    private Row row(GroupTopic key) {
+        return new Row(key.group(), key.topic(), cut.get(key));
     }
 
     private CompletableFuture<Void> readGroup(String group, List<PartitionName> partitions) {
@@ -293,12 +311,12 @@ public final class CutOffsetReset {
     }
 
     /** Null if the cut has no such offset. */
-    private GroupPosition kept(Row row, MirrorPartition id) {
-        return cut.containsKey(row) ? cut.get(row).offsets().get(id.partition()) : null;
+    private static GroupPosition kept(Row row, MirrorPartition id) {
+        return row.kept() == null ? null : row.kept().offsets().get(id.partition());
     }
 
-    private boolean isTransactional(Row row) {
-        return cut.containsKey(row) && cut.get(row).transactional();
+    private static boolean isTransactional(Row row) {
+        return row.kept() != null && row.kept().transactional();
     }
 
     /** Whether the cut decides the offset. It notes a group that is blocked by its type. */

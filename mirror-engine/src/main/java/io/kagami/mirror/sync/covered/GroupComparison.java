@@ -6,6 +6,10 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.copy.start.core.StartOffsets;
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.packed.Codec;
+import io.kagami.mirror.core.packed.Fields;
+import io.kagami.mirror.core.packed.GroupPartition;
+import io.kagami.mirror.core.packed.OffsetMap;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.PartitionLeaders;
@@ -38,6 +42,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -51,6 +56,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class GroupComparison {
     private static final Logger LOG = LoggerFactory.getLogger(GroupComparison.class);
+    private static final Comparator<PartitionName> BY_PARTITION =
+            Comparator.comparing(PartitionName::topic).thenComparingInt(PartitionName::partition);
+    private static final List<GroupDifference> DIFFERENCES = List.of(GroupDifference.values());
+    private static final Codec<Row> WITHOUT_NAMES = new Codec<>(GroupComparison::write, GroupComparison::read);
 
     /**
      * @param offset on the destination, or -1
@@ -68,9 +77,28 @@ public final class GroupComparison {
             GroupDifference difference,
             boolean atLogStart,
             boolean moved) {
+        private Row of(GroupPartition key) {
+            return new Row(key.group(), key.at(), offset, last, ageMs, difference, atLogStart, moved);
+        }
+
         /** A sync raises an offset whose records were deleted to the log start offset, which is no fault of the copy. */
         public boolean isExpected() {
             return difference.isExpected() || (difference == GroupDifference.AHEAD && atLogStart);
+        }
+    }
+
+    /** The rows of one group that have the same difference. */
+    private record Differing(Row first, int count, boolean anyUnset, boolean allExpected) {
+        static Differing of(Row row) {
+            return new Differing(row, 1, row.offset() < 0, row.isExpected());
+        }
+
+        Differing plus(Differing other) {
+            return new Differing(
+                    BY_PARTITION.compare(first.at(), other.first.at()) <= 0 ? first : other.first,
+                    count + other.count,
+                    anyUnset || other.anyUnset,
+                    allExpected && other.allExpected);
         }
     }
 
@@ -79,7 +107,7 @@ public final class GroupComparison {
     private final SyncedGroups synced;
     private final CoveredOffsets covered;
     private final GapOffsets gaps;
-    private final Map<String, List<Row>> differing = new HashMap<>();
+    private final OffsetMap<GroupPartition, String, Row> differing = GroupPartition.newMap(WITHOUT_NAMES);
     private final Map<String, String> failures = new HashMap<>();
 
     public GroupComparison(
@@ -91,27 +119,59 @@ public final class GroupComparison {
         this.gaps = new GapOffsets(mirror, leaders);
     }
 
+    private static void write(Fields out, Row row) {
+        out.number(row.offset()).flag(row.last() != null);
+        if (row.last() != null) {
+            SyncedOffset.PACKED.write(out, row.last());
+        }
+        out.number(row.ageMs())
+                .number(DIFFERENCES.indexOf(row.difference()))
+                .flag(row.atLogStart())
+                .flag(row.moved());
+    }
+
+    private static Row read(Fields in) {
+        return new Row(
+                null,
+                null,
+                in.number(),
+                in.flag() ? SyncedOffset.PACKED.read(in) : null,
+                in.number(),
+                DIFFERENCES.get((int) in.number()),
+                in.flag(),
+                in.flag());
+    }
+
     /**
      * Completes with every offset of the topics, or none if they cannot be read; {@link #differences} then gives the reason. It succeeds
      * even if the comparison throws, because a failover waits for it.
      */
     public CompletableFuture<List<Row>> compare(Collection<LocalTopic> topics) {
+        List<Row> rows = new ArrayList<>();
+        return compare(topics, rows::add).thenApply(complete -> complete ? rows : List.of());
+    }
+
+    /** As the other, but it gives the offsets to a receiver, and completes with whether those were all. */
+    public CompletableFuture<Boolean> compare(Collection<LocalTopic> topics, Consumer<Row> receiver) {
         Map<String, Uuid> ids = new HashMap<>();
         topics.forEach(topic -> ids.put(topic.name(), topic.topicId()));
         Set<String> forwarded = topics.stream()
                 .filter(topic -> topic.role().isOrWasForwarded())
                 .map(LocalTopic::name)
                 .collect(Collectors.toSet());
-        Function<Throwable, CompletionStage<List<Row>>> failed = failure -> {
+        Function<Throwable, CompletionStage<Boolean>> failed = failure -> {
             ids.keySet().forEach(topic -> failures.put(topic, Texts.reason(failure)));
-            return completedFuture(List.of());
+            return completedFuture(false);
         };
-        Function<Map<String, Standing>, CompletionStage<List<Row>>> compare =
-                groups -> leaders.statuses(needingLogs(ids, groups)).thenCompose(statuses -> gaps.ranges(topics)
-                        .thenApply(
-                                ranges -> remember(ids, rows(ids, groups, statuses.byPartition(), forwarded, ranges))));
-        return Flow.attempt(
-                        () -> Stages.branch(mirror.flow().on(mirror.groups().standings(ids.keySet())), compare, failed))
+        Function<Map<String, Standing>, CompletionStage<Boolean>> compare = groups -> leaders.statuses(
+                        needingLogs(ids, groups))
+                .thenCompose(statuses -> gaps.ranges(topics).thenApply(ranges -> {
+                    ids.keySet().forEach(this::forget);
+                    rows(ids, groups, statuses.byPartition(), forwarded, ranges, receiver.andThen(this::remember));
+                    return true;
+                }));
+        return Flow.attempt(() ->
+                        Stages.branch(mirror.flow().on(mirror.groups().standings(ids.keySet())), compare, failed))
                 .exceptionallyCompose(bug -> {
                     LOG.atError()
                             .addKeyValue("mirror", mirror.name())
@@ -133,33 +193,36 @@ public final class GroupComparison {
         return topics;
     }
 
-    private List<Row> remember(Map<String, Uuid> ids, List<Row> rows) {
-        ids.keySet().forEach(this::forget);
-        differing.putAll(
-                rows.stream().filter(row -> row.difference() != null).collect(Collectors.groupingBy(row -> row.at()
-                        .topic())));
-        return rows;
+    private void remember(Row row) {
+        if (row.difference() != null) {
+            differing.put(new GroupPartition(row.group(), row.at()), row);
+        }
     }
 
-    private List<Row> rows(
+    private void rows(
             Map<String, Uuid> ids,
             Map<String, Standing> groups,
             Map<PartitionName, PartitionStatus> statuses,
             Set<String> forwarded,
-            GapOffsets.Ranges ranges) {
-        Map<String, Set<PartitionName>> partitions = new HashMap<>();
-        groups.forEach((group, standing) ->
-                partitions.put(group, new HashSet<>(standing.offsets().keySet())));
-        ids.forEach((topic, id) -> synced.forEach(id, (key, last) -> partitions
-                .computeIfAbsent(key.group(), group -> new HashSet<>())
-                .add(new PartitionName(topic, key.partition()))));
+            GapOffsets.Ranges ranges,
+            Consumer<Row> receiver) {
+        // By group, the synced offsets that the destination lacks.
+        Map<String, List<PartitionName>> lacking = new HashMap<>();
+        groups.keySet().forEach(group -> lacking.put(group, new ArrayList<>()));
+        ids.forEach((topic, id) -> synced.forEach(id, (key, last) -> {
+            PartitionName at = new PartitionName(topic, key.partition());
+            if (!groups.getOrDefault(key.group(), Standing.NONE).offsets().containsKey(at)) {
+                lacking.computeIfAbsent(key.group(), group -> new ArrayList<>()).add(at);
+            }
+        }));
         Map<String, StartOffsets> starts = new HashMap<>();
         ids.keySet()
                 .forEach(topic -> starts.put(
                         topic, StartOffsets.of(mirror.cluster().configs().overrides(topic))));
-        List<Row> rows = new ArrayList<>();
-        partitions.forEach((group, all) -> {
+        lacking.forEach((group, unset) -> {
             Standing standing = groups.getOrDefault(group, Standing.NONE);
+            List<PartitionName> all = new ArrayList<>(standing.offsets().keySet());
+            all.addAll(unset);
             // Once for each group: matching the longest ID takes milliseconds.
             boolean selected = mirror.config().syncs().groups().matches(group);
             for (PartitionName at : all) {
@@ -204,7 +267,7 @@ public final class GroupComparison {
                                     ranges.withoutGap(at, offset),
                                     standing.subscribed().contains(at.topic()),
                                     startOffset);
-                    rows.add(new Row(
+                    receiver.accept(new Row(
                             group,
                             at,
                             offset,
@@ -216,7 +279,6 @@ public final class GroupComparison {
                 }
             }
         });
-        return rows;
     }
 
     /** A stop advances a clamped offset over the records that have arrived since the sync. For an active topic, this predicts the result. */
@@ -241,21 +303,21 @@ public final class GroupComparison {
 
     /** One notice for each wanted kind of difference that the last comparison of these topics found. */
     public List<Notice> differences(Collection<String> topics, Predicate<Row> wanted) {
-        Map<GroupDifference, Map<String, List<Row>>> kinds = new EnumMap<>(GroupDifference.class);
+        Map<GroupDifference, Map<String, Differing>> kinds = new EnumMap<>(GroupDifference.class);
         topics.stream()
-                .flatMap(topic -> differing.getOrDefault(topic, List.of()).stream())
+                .flatMap(differing::ofTopic)
+                .map(entry -> entry.getValue().of(entry.getKey()))
                 .filter(wanted)
                 .forEach(row -> kinds.computeIfAbsent(row.difference(), kind -> new TreeMap<>())
-                        .computeIfAbsent(row.group(), group -> new ArrayList<>())
-                        .add(row));
+                        .merge(row.group(), Differing.of(row), Differing::plus));
         List<Notice> notices = new ArrayList<>();
         kinds.forEach((kind, groups) -> {
             Notice notice = kind.notice(Texts.named(groups.values(), GroupComparison::text));
             // A group without an offset starts where its auto.offset.reset says.
-            boolean unset = groups.values().stream().flatMap(List::stream).anyMatch(row -> row.offset() < 0);
+            boolean unset = groups.values().stream().anyMatch(Differing::anyUnset);
             // On the source too, a group cannot read the records that were purged there.
-            boolean purged = kind == GroupDifference.AHEAD
-                    && groups.values().stream().flatMap(List::stream).allMatch(Row::isExpected);
+            boolean purged =
+                    kind == GroupDifference.AHEAD && groups.values().stream().allMatch(Differing::allExpected);
             notices.add(unset ? Consequence.SKIPS.mark(notice) : purged ? Consequence.DIFFERS.mark(notice) : notice);
         });
         topics.stream()
@@ -265,26 +327,23 @@ public final class GroupComparison {
         return notices;
     }
 
-    private static String text(List<Row> ofGroup) {
-        Row first = ofGroup.stream()
-                .min(Comparator.comparing(
-                        Row::at, Comparator.comparing(PartitionName::topic).thenComparingInt(PartitionName::partition)))
-                .orElseThrow();
+    private static String text(Differing ofGroup) {
+        Row first = ofGroup.first();
         boolean onSource = first.last() != null && first.difference() != GroupDifference.GONE;
         return Printable.of(first.group()) + " (" + first.at().topic() + "-"
                 + first.at().partition()
                 + (first.offset() < 0 ? " without an offset" : " at " + first.offset())
                 + (onSource ? ", source " + first.last().sourceOffset() : "")
-                + (ofGroup.size() > 1 ? ", first of " + ofGroup.size() + " partitions" : "") + ")";
+                + (ofGroup.count() > 1 ? ", first of " + ofGroup.count() + " partitions" : "") + ")";
     }
 
     public void retain(Set<String> topics) {
-        differing.keySet().retainAll(topics);
+        differing.removeTopics(topic -> !topics.contains(topic));
         failures.keySet().retainAll(topics);
     }
 
     public void forget(String topic) {
-        differing.remove(topic);
+        differing.removeTopic(topic);
         failures.remove(topic);
     }
 }

@@ -94,20 +94,23 @@ public final class OffsetClamp {
                     OffsetCommits commits = new OffsetCommits(mirror, leaders);
                     // Once for each group: matching the longest ID takes milliseconds.
                     Map<String, Boolean> selected = new HashMap<>();
-                    topics.forEach((topic, id) -> synced.forEach(id, (key, last) -> {
-                        for (FinalLog log : logs.getOrDefault(new PartitionName(topic, key.partition()), List.of())) {
+                    Map<Uuid, String> names = new HashMap<>();
+                    topics.forEach((topic, id) -> names.put(id, topic));
+                    return commits.run(synced.offsets(names.keySet()).iterator(), offset -> {
+                        SyncedOffsets.Key key = offset.key();
+                        for (FinalLog log : logs.getOrDefault(
+                                new PartitionName(names.get(key.topicId()), key.partition()), List.of())) {
                             decide(
                                     log,
                                     key,
                                     selected.computeIfAbsent(
                                             key.group(), mirror.config().syncs().groups()::matches),
                                     groups.getOrDefault(key.group(), Standing.NONE),
-                                    last,
+                                    offset.value(),
                                     commits,
                                     unset);
                         }
-                    }));
-                    return commits.run();
+                    });
                 })
                 .thenCompose(refusals -> {
                     refusals.forEach(

@@ -2,6 +2,7 @@ package io.kagami.mirror.sync.offsets;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.packed.GroupTopic;
 import io.kagami.mirror.cut.core.Piece;
 import io.kagami.mirror.ports.InternalRecords.OffsetRecord;
 import io.kagami.mirror.source.SourceConnections;
@@ -32,20 +33,18 @@ public final class CommitTail {
 
     private record Transaction(PartitionName partition, long producerId) {}
 
-    private record Commit(String group, String topic) {}
-
     private final MirrorContext mirror;
     private final GroupSync sync;
     private final SourceConnections connections;
     private final Runnable completeRound;
-    private final Map<Transaction, Set<Commit>> open = new HashMap<>();
+    private final Map<Transaction, Set<GroupTopic>> open = new HashMap<>();
 
-    private Set<Commit> committed = new HashSet<>();
+    private Set<GroupTopic> committed = GroupTopic.newSet();
     private Map<String, Map<PartitionName, GroupPosition>> shareOffsets = new HashMap<>();
     private final ShareSync.Listener shareListener = (group, at, value) ->
             shareOffsets.computeIfAbsent(group, any -> new HashMap<>()).put(at, value);
     /** They are read twice, because a group coordinator shows a commit only a moment after its log does. */
-    private Set<Commit> previous = Set.of();
+    private Set<GroupTopic> previous = Set.of();
 
     private long entries;
     /** Since when there is no gap; null before the first read. */
@@ -73,7 +72,7 @@ public final class CommitTail {
         Transaction transaction = piece == null ? null : new Transaction(partition, piece.producerId());
         for (OffsetRecord record : records) {
             if (mirror.cluster().topic(record.at().topic()).isPresent()) {
-                Commit commit = new Commit(record.group(), record.at().topic());
+                GroupTopic commit = new GroupTopic(record.group(), record.at().topic());
                 if (transaction == null) {
                     onCommit(commit);
                 } else {
@@ -81,13 +80,13 @@ public final class CommitTail {
                 }
             }
         }
-        Set<Commit> ended = piece != null && piece.hasMarker() ? open.remove(transaction) : null;
+        Set<GroupTopic> ended = piece != null && piece.hasMarker() ? open.remove(transaction) : null;
         if (ended != null && piece.committed()) {
             ended.forEach(this::onCommit);
         }
     }
 
-    private void onCommit(Commit commit) {
+    private void onCommit(GroupTopic commit) {
         if (entries <= ENTRIES_MAX && committed.add(commit)) {
             entries += 1 + commit.group().length() / 256;
         }
@@ -105,8 +104,8 @@ public final class CommitTail {
         }
         Set<String> groups = new HashSet<>();
         Set<String> topics = new HashSet<>();
-        for (Set<Commit> commits : List.of(committed, previous)) {
-            for (Commit commit : commits) {
+        for (Set<GroupTopic> commits : List.of(committed, previous)) {
+            for (GroupTopic commit : commits) {
                 groups.add(commit.group());
                 topics.add(commit.topic());
             }
@@ -115,7 +114,7 @@ public final class CommitTail {
                 group -> hidden.test(group) || !mirror.config().syncs().groups().matches(group));
         boolean gap = sinceMs == null || entries > ENTRIES_MAX;
         previous = committed;
-        committed = new HashSet<>();
+        committed = GroupTopic.newSet();
         entries = 0;
         if (gap) {
             onGap();

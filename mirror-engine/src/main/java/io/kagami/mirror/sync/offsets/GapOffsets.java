@@ -76,8 +76,8 @@ public record GapOffsets(MirrorContext mirror, PartitionLeaders leaders) {
         return flow.on(mirror.groups().standings(topics))
                 .thenCompose(groups -> {
                     OffsetCommits commits = new OffsetCommits(mirror, leaders);
-                    groups.forEach((group, standing) -> add(group, standing, logs, commits));
-                    return commits.run();
+                    return commits.run(
+                            groups.keySet().iterator(), group -> add(group, groups.get(group), logs, commits));
                 })
                 .thenAccept(failures -> failures.forEach(
                         failure -> warn(failure.topic(), failure.notice().text())))

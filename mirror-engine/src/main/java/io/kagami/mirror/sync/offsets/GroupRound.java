@@ -121,7 +121,7 @@ final class GroupRound implements SourceGroups.Reader {
                 .filter(status -> !status.mirroring())
                 .forEach(status ->
                         problems.add(GroupPlan.notMirroring(status.id().at())));
-        all.forEach(id -> context.synced().forEach(id, (key, last) -> count(key.group())));
+        context.synced().groups().forEach(this::count);
     }
 
     RoundScope scope() {
@@ -198,6 +198,11 @@ final class GroupRound implements SourceGroups.Reader {
         SourceGroups.Query query = new SourceGroups.Query(
                 selected, expected.collect(Collectors.toSet()), literal, scope.partitions(), purpose.isStable());
         return new SourceGroups(context.source(), context.mirror().flow(), query, this);
+    }
+
+    @Override
+    public int offsetsAtOnce() {
+        return context.mirror().options().offsetsAtOnce();
     }
 
     /** The mirror stores a group's offsets before it commits them, so the coordinator's limit alone would not bound its memory. */

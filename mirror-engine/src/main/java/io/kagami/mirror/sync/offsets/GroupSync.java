@@ -115,9 +115,10 @@ public final class GroupSync {
 
     /** Requires that the store is loaded. */
     public void load() {
-        List<GroupFact> stored = synced.all(GroupFact.class);
-        synced.load(stored);
-        unsynced.load(stored);
+        synced.all(GroupFact.class).forEach(fact -> {
+            synced.register(fact);
+            unsynced.load(fact);
+        });
     }
 
     /** The topic's offsets lack at most the source's commits of this long; -1 if that is not known. */

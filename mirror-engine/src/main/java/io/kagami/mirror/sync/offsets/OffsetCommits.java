@@ -12,6 +12,7 @@ import io.kagami.protocol.client.admin.Batches;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,6 +46,7 @@ public final class OffsetCommits {
     private final Map<Target, List<Entry>> entries = new LinkedHashMap<>();
     private final List<SyncedOffsets.Key> refused = new ArrayList<>();
     private final List<Failure> failures = new ArrayList<>();
+    private int count;
 
     public OffsetCommits(MirrorContext mirror, PartitionLeaders leaders) {
         this.mirror = mirror;
@@ -55,6 +57,28 @@ public final class OffsetCommits {
     public void add(String group, FencedOffset change, Consumer<Boolean> applied) {
         entries.computeIfAbsent(new Target(group, change.partition().topic()), target -> new ArrayList<>())
                 .add(new Entry(group, change, applied));
+        count++;
+    }
+
+    /**
+     * As {@link #run()}, for any number of offsets. It commits them whenever enough have been added, and keeps only the last failure of each topic.
+     *
+     * @param decide may {@link #add} offsets
+     */
+    public <T> CompletableFuture<List<Failure>> run(Iterator<T> items, Consumer<T> decide) {
+        Map<String, Failure> byTopic = new LinkedHashMap<>();
+        return mirror.flow()
+                .iterate(items, rest -> !rest.hasNext(), rest -> {
+                    while (rest.hasNext() && count < mirror.options().offsetsAtOnce()) {
+                        decide.accept(rest.next());
+                    }
+                    return run().thenApply(some -> {
+                        some.forEach(failure -> byTopic.put(failure.topic(), failure));
+                        failures.clear();
+                        return rest;
+                    });
+                })
+                .thenApply(done -> List.copyOf(byTopic.values()));
     }
 
     /** Completes on the loop, with the commits that have failed. */
@@ -63,10 +87,13 @@ public final class OffsetCommits {
                 .flatMap(
                         all -> Batches.split(all, OFFSETS_PER_COMMIT, TEXT_BYTES_PER_COMMIT, Entry::textBytes).stream())
                 .toList();
-        List<List<List<Entry>>> batches =
-                Batches.split(commits, COMMITS_IN_FLIGHT, TEXT_BYTES_IN_FLIGHT, commit -> commit.stream()
-                        .mapToInt(Entry::textBytes)
-                        .sum());
+        List<List<List<Entry>>> batches = Batches.split(
+                commits,
+                COMMITS_IN_FLIGHT,
+                TEXT_BYTES_IN_FLIGHT,
+                commit -> commit.stream().mapToInt(Entry::textBytes).sum());
+        entries.clear();
+        count = 0;
         return mirror.flow().each(batches, 1, this::send).thenApply(sent -> failures);
     }
 

@@ -3,6 +3,7 @@ package io.kagami.mirror.sync.offsets;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.packed.Codec;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.LocalGroups.Change;
 import io.kagami.mirror.ports.LocalGroups.Retention;
@@ -14,6 +15,7 @@ import io.kagami.mirror.sync.offsets.core.SyncedOffset;
 import io.kagami.mirror.sync.offsets.core.SyncedOffset.State;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -107,7 +109,8 @@ final class OffsetExpiry {
         private final List<SyncedOffsets.Key> undated = new ArrayList<>();
         private final List<Offset> expired = new ArrayList<>();
         private final List<Offset> evictable = new ArrayList<>();
-        private final Set<SyncedOffsets.Key> obsolete = new HashSet<>();
+        private final Set<SyncedOffsets.Key> obsolete =
+                Collections.newSetFromMap(SyncedOffsets.Key.newMap(Codec.MEMBER));
         private boolean hasFailed;
 
         Check(Listing listing, Retention retention, Map<String, Standing> groups) {

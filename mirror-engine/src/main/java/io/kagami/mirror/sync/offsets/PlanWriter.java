@@ -4,6 +4,8 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.packed.Codec;
+import io.kagami.mirror.core.packed.PackedMap;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalGroups.Standing;
@@ -22,6 +24,7 @@ import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -36,6 +39,8 @@ import java.util.stream.Collectors;
  */
 final class PlanWriter {
     private static final int READS_IN_FLIGHT = 500;
+    private static final String NO_ROOM =
+            "the mirror's coordinator has used 75% of coordinator.state.max.bytes, so raise the heap or that limit, or add groups to groups.exclude";
 
     private final GroupRound.Context context;
     private final MirrorContext mirror;
@@ -75,7 +80,8 @@ final class PlanWriter {
 
     /** Notes an offset of the source that the destination does not have. */
     void omit(String group, PartitionName at) {
-        inexact.computeIfAbsent(group, any -> new HashSet<>()).add(at);
+        inexact.computeIfAbsent(group, any -> Collections.newSetFromMap(new PackedMap<>(Codec.PARTITION, Codec.MEMBER)))
+                .add(at);
     }
 
     /** Updates the meters after a round of all groups, and returns its summary. */
@@ -124,11 +130,14 @@ final class PlanWriter {
     /** Confirms the offsets that are in sync, and returns those that need a plan. */
     private List<Read> changed(List<Read> reads, Map<String, Standing> groups, long requestedAtMs) {
         List<Read> changed = new ArrayList<>();
+        boolean hasRoom = mirror.synced().hasRoom();
         for (Read read : reads) {
             Standing group = groups.get(read.key().group());
             Position earlier = scope.logs().get(read.partition());
             if (group == null) {
                 omit(read.key().group(), read.partition());
+            } else if (!hasRoom && synced.get(read.key()) == null) {
+                refuse(read);
             } else if (!stable
                     && earlier != null
                     && GroupPlan.isInSync(read, group, synced.get(read.key()), log(read.partition(), earlier))) {
@@ -139,6 +148,14 @@ final class PlanWriter {
             }
         }
         return changed;
+    }
+
+    /** The mirror's coordinator has all of its offsets, so it can be full while the groups' coordinators on other nodes are not. */
+    private void refuse(Read read) {
+        String group = read.key().group();
+        omit(group, read.partition());
+        context.unsynced().onNoRoom(read.key());
+        problems.add(read.partition().topic(), StatusCode.SYNC_NOT_COMMITTED.of(Printable.of(group), NO_ROOM));
     }
 
     private CompletableFuture<Map<PartitionName, PartitionStatus>> statuses(List<Read> reads) {
@@ -180,8 +197,9 @@ final class PlanWriter {
 
     /** Stores the rows that precede the commits, and returns the offsets that may be committed. */
     private CompletableFuture<List<Read>> prepare(GroupPlan plan) {
-        plan.advances().forEach(read -> context.sourceCommits()
-                .onCommit(read.partition().topic(), read.key().group(), synced.get(read.key()) != null));
+        plan.advances()
+                .forEach(read -> context.sourceCommits()
+                        .onCommit(read.partition().topic(), read.key().group(), synced.get(read.key()) != null));
         Map<SyncedOffsets.Key, SyncedOffset> rows = plan.rowsBefore(context.unsynced()::lacksRoom);
         List<Read> ready = plan.rows().stream().map(Row::read).collect(Collectors.toCollection(ArrayList::new));
         return context.expiry()

@@ -43,9 +43,12 @@ record RoundScope(
                 status.log().ifPresent(log -> scope.logs.put(at, log));
             }
         }
+        // All groups share one object for each partition.
+        Map<PartitionName, PartitionName> shared = new HashMap<>();
+        scope.partitions.forEach(at -> shared.put(at, at));
         scope.topics.forEach((topic, id) -> synced.forEach(id, (key, last) -> {
-            PartitionName at = new PartitionName(topic, key.partition());
-            if (last.state() != SyncedOffset.State.GONE && scope.partitions.contains(at)) {
+            PartitionName at = shared.get(new PartitionName(topic, key.partition()));
+            if (last.state() != SyncedOffset.State.GONE && at != null) {
                 scope.known
                         .computeIfAbsent(key.group(), group -> new ArrayList<>())
                         .add(at);

@@ -1,6 +1,9 @@
 package io.kagami.mirror.sync.offsets;
 
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.packed.Codec;
+import io.kagami.mirror.core.packed.GroupTopic;
+import io.kagami.mirror.core.packed.OffsetMap;
 import io.kagami.mirror.status.ForwardStatus.Writers;
 import io.kagami.mirror.sync.timer.SyncTimer;
 import java.util.HashMap;
@@ -27,14 +30,24 @@ public final class SourceCommits {
      */
     private record Change(long afterMs, long seenAtMs, long advancingUntilMs) {}
 
+    private static final Codec<Change> CHANGE = new Codec<>(
+            (out, change) -> out.number(change.seenAtMs())
+                    .number(change.seenAtMs() - change.afterMs())
+                    .number(change.advancingUntilMs() - change.seenAtMs()),
+            in -> {
+                long seenAtMs = in.number();
+                return new Change(seenAtMs - in.number(), seenAtMs, seenAtMs + in.number());
+            });
+
     private static final class Watch {
-        private final Map<String, Change> groups = new HashMap<>();
+
         private long firstSyncEndedAtMs;
         private Long lastSyncStartedAtMs;
     }
 
     private final MirrorContext mirror;
     private final Map<String, Watch> topics = new HashMap<>();
+    private final OffsetMap<GroupTopic, String, Change> changes = GroupTopic.newMap(CHANGE);
 
     SourceCommits(MirrorContext mirror) {
         this.mirror = mirror;
@@ -49,16 +62,14 @@ public final class SourceCommits {
         long nowMs = mirror.executor().elapsedMs();
         if (advanced || isWatched(topic)) {
             long afterMs = isWatched(topic) ? watch(topic).lastSyncStartedAtMs : Long.MIN_VALUE;
-            watch(topic)
-                    .groups
-                    .merge(
-                            group,
-                            new Change(
-                                    afterMs,
-                                    nowMs,
-                                    advanced ? nowMs + SyncTimer.groupsEveryMs(mirror) + Writers.QUIET_MS : nowMs),
-                            (before, now) -> new Change(
-                                    afterMs, nowMs, Math.max(before.advancingUntilMs(), now.advancingUntilMs())));
+            changes.merge(
+                    new GroupTopic(group, topic),
+                    new Change(
+                            afterMs,
+                            nowMs,
+                            advanced ? nowMs + SyncTimer.groupsEveryMs(mirror) + Writers.QUIET_MS : nowMs),
+                    (before, now) ->
+                            new Change(afterMs, nowMs, Math.max(before.advancingUntilMs(), now.advancingUntilMs())));
         }
     }
 
@@ -75,11 +86,14 @@ public final class SourceCommits {
     void retain(Set<String> names) {
         topics.keySet().retainAll(names);
         long oldestMs = mirror.executor().elapsedMs() - SyncTimer.groupsEveryMs(mirror) - Writers.QUIET_MS;
-        topics.values().forEach(watch -> watch.groups.values().removeIf(change -> change.seenAtMs() < oldestMs));
+        changes.entrySet()
+                .removeIf(each -> each.getValue().seenAtMs() < oldestMs
+                        || !names.contains(each.getKey().topic()));
     }
 
     void forget(String topic) {
         topics.remove(topic);
+        changes.removeTopic(topic);
     }
 
     public boolean isWatched(String topic) {
@@ -88,7 +102,7 @@ public final class SourceCommits {
 
     /** Whether the group has recently advanced, by a commit that it cannot have made before that time. */
     public boolean isAdvancing(String topic, String group, long sinceMs) {
-        Change change = watch(topic).groups.get(group);
+        Change change = changes.get(new GroupTopic(group, topic));
         return change != null
                 && change.afterMs() >= sinceMs
                 && mirror.executor().elapsedMs() < change.advancingUntilMs();
@@ -97,7 +111,7 @@ public final class SourceCommits {
     public Activity of(String topic, String group) {
         long nowMs = mirror.executor().elapsedMs();
         Watch watch = watch(topic);
-        Change change = watch.groups.get(group);
+        Change change = changes.get(new GroupTopic(group, topic));
 
         if (watch.lastSyncStartedAtMs == null) {
             return Activity.AWAITING_SYNC;

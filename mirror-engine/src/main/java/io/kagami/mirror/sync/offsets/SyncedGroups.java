@@ -1,13 +1,14 @@
 package io.kagami.mirror.sync.offsets;
 
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.packed.Codec;
+import io.kagami.mirror.core.packed.OffsetMap;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.sync.core.GroupFact;
 import io.kagami.mirror.sync.offsets.core.SyncedOffset;
 import io.kagami.protocol.LongNames;
 import io.kagami.protocol.client.admin.Batches;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +21,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 
 /** A mirror's stored {@link GroupFact}s, with the offsets indexed by topic, and their ages. Used on the mirror's loop only. */
@@ -29,33 +31,33 @@ public final class SyncedGroups {
     /** Each stored offset repeats its group ID. */
     private static final int GROUP_BYTES_PER_WRITE = 1 << 20;
 
-    private static final long NEVER = Long.MIN_VALUE;
+    private static final long NEVER = -1;
 
     private final MirrorContext mirror;
-    /** When each offset was last in sync. The times do not survive a restart. */
-    private final Map<Uuid, Map<SyncedOffsets.Key, Long>> topics = new HashMap<>();
+    private final long createdAtMs;
+    /** When each offset was last in sync, counted from {@link #createdAtMs}. The times do not survive a restart. */
+    private final OffsetMap<SyncedOffsets.Key, Uuid, Long> index = SyncedOffsets.Key.newMap(Codec.NUMBER);
 
     public SyncedGroups(MirrorContext mirror) {
         this.mirror = mirror;
+        this.createdAtMs = mirror.executor().elapsedMs();
     }
 
-    void load(List<GroupFact> stored) {
-        stored.forEach(this::register);
-    }
-
-    private void register(GroupFact fact) {
+    /** For a fact that is stored, or is about to be. */
+    void register(GroupFact fact) {
         if (fact instanceof GroupFact.Offset) {
-            index(fact.key()).putIfAbsent(fact.key(), NEVER);
+            index.putIfAbsent(fact.key(), NEVER);
         }
-    }
-
-    private Map<SyncedOffsets.Key, Long> index(SyncedOffsets.Key key) {
-        return topics.computeIfAbsent(key.topicId(), id -> new HashMap<>());
     }
 
     /** Drops the topics that have left the mirror. */
     void retain(Set<Uuid> topicIds) {
-        topics.keySet().retainAll(topicIds);
+        index.removeTopics(id -> !topicIds.contains(id));
+    }
+
+    /** Also those whose offsets are gone from the source, or are about to be stored. */
+    List<String> groups() {
+        return index.groups();
     }
 
     /** Null if nothing is stored. */
@@ -71,16 +73,18 @@ public final class SyncedGroups {
     }
 
     public boolean has(Uuid topicId) {
-        return topics.containsKey(topicId);
+        return index.hasTopic(topicId);
     }
 
     public void forEach(Uuid topicId, BiConsumer<SyncedOffsets.Key, SyncedOffset> action) {
-        for (SyncedOffsets.Key key : topics.getOrDefault(topicId, Map.of()).keySet()) {
-            SyncedOffset stored = get(key);
-            if (stored != null) {
-                action.accept(key, stored);
-            }
-        }
+        offsets(Set.of(topicId)).forEach(offset -> action.accept(offset.key(), offset.value()));
+    }
+
+    /** Each is read when the stream reaches it. */
+    public Stream<GroupFact.Offset> offsets(Set<Uuid> topicIds) {
+        return index.ofTopics(topicIds)
+                .map(entry -> new GroupFact.Offset(entry.getKey(), get(entry.getKey())))
+                .filter(offset -> offset.value() != null);
     }
 
     /** Empty unless a fact of this type is stored under the key. */
@@ -94,10 +98,8 @@ public final class SyncedGroups {
     }
 
     /** Scans the whole store. */
-    <T extends GroupFact> List<T> all(Class<T> type) {
-        return mirror.synced().groupKeys(mirror.name()).stream()
-                .flatMap(key -> find(key, type).stream())
-                .toList();
+    <T extends GroupFact> Stream<T> all(Class<T> type) {
+        return mirror.synced().groupKeys(mirror.name()).flatMap(key -> find(key, type).stream());
     }
 
     public boolean isStored(GroupFact fact) {
@@ -112,30 +114,34 @@ public final class SyncedGroups {
 
     /** As {@link #put}, for offsets. */
     public CompletableFuture<Void> store(Map<SyncedOffsets.Key, SyncedOffset> offsets) {
-        return put(offsets.entrySet().stream()
-                .map(offset -> new GroupFact.Offset(offset.getKey(), offset.getValue()))
-                .toList());
+        return put(offsets.entrySet().stream().map(offset -> new GroupFact.Offset(offset.getKey(), offset.getValue())));
     }
 
     /** Writes the facts that differ from the stored ones. After a failure, some of them may be stored. */
     public CompletableFuture<Void> put(Collection<? extends GroupFact> facts) {
-        Map<SyncedOffsets.Key, Long> changed = new HashMap<>();
-        for (GroupFact fact : facts) {
+        return put(facts.stream());
+    }
+
+    private CompletableFuture<Void> put(Stream<? extends GroupFact> facts) {
+        Map<SyncedOffsets.Key, Long> changed = SyncedOffsets.Key.newMap(Codec.NUMBER);
+        facts.forEach(fact -> {
             register(fact);
             if (!isStored(fact)) {
                 changed.put(fact.key(), fact.encode());
             }
-        }
-        return write(List.copyOf(changed.keySet()), keys -> mirror.synced()
-                .put(mirror.name(), keys.stream().collect(Collectors.toMap(key -> key, changed::get))));
+        });
+        return write(
+                List.copyOf(changed.keySet()),
+                keys -> mirror.synced()
+                        .put(mirror.name(), keys.stream().collect(Collectors.toMap(key -> key, changed::get))));
     }
 
     public CompletableFuture<Void> remove(Collection<SyncedOffsets.Key> rows) {
-        return write(rows.stream().filter(this::exists).toList(), keys -> mirror.synced()
-                        .remove(mirror.name(), keys))
-                .whenComplete((removed, failure) -> rows.stream()
-                        .filter(key -> has(key.topicId()) && !exists(key))
-                        .forEach(key -> index(key).remove(key)));
+        return write(
+                        rows.stream().filter(this::exists).toList(),
+                        keys -> mirror.synced().remove(mirror.name(), keys))
+                .whenComplete((removed, failure) ->
+                        rows.stream().filter(key -> !exists(key)).forEach(index::remove));
     }
 
     private boolean exists(SyncedOffsets.Key key) {
@@ -155,30 +161,33 @@ public final class SyncedGroups {
 
     /** The destination has the offset that was requested from the source at that time. */
     void confirm(SyncedOffsets.Key key, long requestedAtMs) {
-        index(key).put(key, requestedAtMs);
+        index.put(key, requestedAtMs - createdAtMs);
     }
 
     /** Time since the offset was last in sync, or -1 if that is not known. */
     public long ageMs(SyncedOffsets.Key key) {
-        long atMs = topics.getOrDefault(key.topicId(), Map.of()).getOrDefault(key, NEVER);
-        return atMs == NEVER ? -1 : mirror.executor().elapsedMs() - atMs;
+        long atMs = index.getOrDefault(key, NEVER);
+        return atMs == NEVER ? -1 : mirror.executor().elapsedMs() - createdAtMs - atMs;
     }
 
     /** The groups that had an offset for any of the topics when the source was last read. */
     public Set<String> groupsOf(Collection<String> names) {
         Set<String> groups = new HashSet<>();
-        forEachPresent(names, key -> groups.add(key.group()));
+        keysOf(names)
+                .filter(key -> !groups.contains(key.group()) && !isAbsent(key))
+                .forEach(key -> groups.add(key.group()));
         return groups;
     }
 
     /** The offsets of these topics that the source had when it was last read. */
     public void forEachPresent(Collection<String> names, Consumer<SyncedOffsets.Key> action) {
-        names.stream()
+        keysOf(names).filter(key -> !isAbsent(key)).forEach(action);
+    }
+
+    private Stream<SyncedOffsets.Key> keysOf(Collection<String> names) {
+        return names.stream()
                 .flatMap(name -> mirror.cluster().topic(name).stream())
-                .forEach(topic -> forEach(topic.topicId(), (key, last) -> {
-                    if (last.state() != SyncedOffset.State.GONE) {
-                        action.accept(key);
-                    }
-                }));
+                .flatMap(topic -> index.ofTopic(topic.topicId()))
+                .map(Map.Entry::getKey);
     }
 }

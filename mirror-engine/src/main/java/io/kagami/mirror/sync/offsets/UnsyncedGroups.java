@@ -60,19 +60,17 @@ final class UnsyncedGroups {
         this.synced = synced;
     }
 
-    void load(List<GroupFact> stored) {
-        for (GroupFact fact : stored) {
-            if (fact instanceof NoRoom) {
-                add(refused, fact.key());
-            } else if (fact instanceof UnsyncedShare share) {
-                shares.add(share);
-            } else if (fact instanceof AwaitsUpgrade waiting) {
-                awaitingUpgrade.put(waiting.group(), waiting.share() ? Unsupported.SHARE : Unsupported.STREAMS);
-            } else {
-                continue;
-            }
-            written.add(fact);
+    void load(GroupFact fact) {
+        if (fact instanceof NoRoom) {
+            add(refused, fact.key());
+        } else if (fact instanceof UnsyncedShare share) {
+            shares.add(share);
+        } else if (fact instanceof AwaitsUpgrade waiting) {
+            awaitingUpgrade.put(waiting.group(), waiting.share() ? Unsupported.SHARE : Unsupported.STREAMS);
+        } else {
+            return;
         }
+        written.add(fact);
     }
 
     private static void add(Map<Uuid, SortedSet<String>> topics, SyncedOffsets.Key key) {

@@ -50,7 +50,7 @@ public record WriteBackMarks(MirrorContext mirror, SyncedGroups synced) {
     public void retain(Set<String> forwarded) {
         Set<Uuid> ids = topics(forwarded).stream().map(LocalTopic::topicId).collect(Collectors.toSet());
         mirror.onLoop(
-                synced.remove(synced.all(GroupFact.WriteBack.class).stream()
+                synced.remove(synced.all(GroupFact.WriteBack.class)
                         .map(GroupFact::key)
                         .filter(key -> !ids.contains(key.topicId()))
                         .toList()),

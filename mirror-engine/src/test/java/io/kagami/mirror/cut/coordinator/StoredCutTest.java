@@ -292,13 +292,26 @@ class StoredCutTest {
     }
 
     @Test
+    void manySmallRowsTakeSeveralWrites() {
+        GroupOffsets[] groups = IntStream.range(0, 10_500)
+                .mapToObj(number ->
+                        new GroupOffsets("g" + number, "t", false, Map.of(0, GroupPosition.consumer(1, -1, ""))))
+                .toArray(GroupOffsets[]::new);
+
+        assertThat(replace(true, 10, groups)).isTrue();
+        assertThat(store.lastWritten).hasSizeLessThan(1_000);
+        assertThat(loaded().groups()).hasSize(groups.length);
+    }
+
+    @Test
     void aCutThatIsTooLargeLeavesTheStoredOne() {
         replace(true, 10);
 
         assertThatThrownBy(() -> replace(false, 20, group("x".repeat(5 << 20), 1)))
                 .cause()
                 .isInstanceOfSatisfying(
-                        Halt.class, halt -> assertThat(halt.notice().is(StatusCode.CUT_TOO_LARGE))
+                        Halt.class,
+                        halt -> assertThat(halt.notice().is(StatusCode.CUT_TOO_LARGE))
                                 .isTrue());
         assertThat(endOf(loaded())).isEqualTo(10);
     }

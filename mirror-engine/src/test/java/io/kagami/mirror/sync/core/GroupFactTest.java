@@ -14,6 +14,7 @@ import io.kagami.mirror.sync.core.GroupFact.WriteBack;
 import io.kagami.mirror.sync.offsets.core.SyncedOffset;
 import io.kagami.mirror.sync.offsets.core.SyncedOffset.State;
 import java.util.List;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 
@@ -71,17 +72,18 @@ class GroupFactTest {
                 new DeadLetters("g", TOPIC),
                 WriteBack.of(key(0), 1, 2),
                 new Gone("g", TOPIC, 1))) {
-            assertThat(GroupFact.obsolete(List.of(fact, offset(State.GONE)))).isEmpty();
-            assertThat(GroupFact.obsolete(List.of(fact))).containsExactly(fact);
+            assertThat(GroupFact.obsolete(Stream.of(fact, offset(State.GONE)))).isEmpty();
+            assertThat(GroupFact.obsolete(Stream.of(fact))).containsExactly(fact);
         }
         for (GroupFact fact : List.of(ShareRepeats.none("g", TOPIC), new Gone("g", TOPIC, 1))) {
-            assertThat(GroupFact.obsolete(List.of(fact, offset(State.SYNCED)))).containsExactly(fact);
+            assertThat(GroupFact.obsolete(Stream.of(fact, offset(State.SYNCED))))
+                    .containsExactly(fact);
         }
     }
 
     @Test
     void theNamesOfGroupsWithoutOffsetsStay() {
-        assertThat(GroupFact.obsolete(List.of(
+        assertThat(GroupFact.obsolete(Stream.of(
                         new NoRoom("g", TOPIC), new UnsyncedShare("g", TOPIC), new AwaitsUpgrade("g", TOPIC, true))))
                 .isEmpty();
     }

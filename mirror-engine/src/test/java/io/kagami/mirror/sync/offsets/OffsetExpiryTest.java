@@ -47,10 +47,12 @@ class OffsetExpiryTest {
     @BeforeEach
     void start() {
         fixture.configure("groups.include", "selected.*");
-        fixture.synced.put("last", arguments -> Stream.ofNullable(rows.get((SyncedOffsets.Key) arguments[1]))
-                .mapToLong(Long::longValue)
-                .findAny());
-        fixture.synced.put("groupKeys", any -> List.copyOf(rows.keySet()));
+        fixture.synced.put(
+                "last",
+                arguments -> Stream.ofNullable(rows.get((SyncedOffsets.Key) arguments[1]))
+                        .mapToLong(Long::longValue)
+                        .findAny());
+        fixture.synced.put("groupKeys", any -> List.copyOf(rows.keySet()).stream());
         fixture.synced.put(
                 "put",
                 arguments -> Stages.after(() -> ((Map<?, ?>) arguments[1])

@@ -3,31 +3,40 @@ package io.kagami.broker.group.core.classic;
 import io.kagami.broker.group.core.record.Footprint;
 import io.kagami.broker.group.core.record.GroupRecord;
 import io.kagami.broker.group.core.record.GroupRecord.Commit;
-import java.util.ArrayList;
+import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.packed.Codec;
+import io.kagami.mirror.core.packed.PackedMap;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
-import java.util.TreeMap;
+import java.util.Set;
 import java.util.function.BiPredicate;
+import java.util.stream.Stream;
 
 /** The committed offsets of one group, by topic and partition. */
 public final class CommittedOffsets {
-    private final NavigableMap<String, NavigableMap<Integer, Commit>> topics = new TreeMap<>();
+    private static final Codec<Commit> COMMIT = new Codec<>(
+            (out, commit) -> out.number(commit.offset())
+                    .number(commit.leaderEpoch())
+                    .text(commit.metadata())
+                    .number(commit.commitTimestampMs())
+                    .number(commit.expireTimestampMs()),
+            in -> new Commit(in.number(), (int) in.number(), in.text(), in.number(), in.number()));
+    /** Looking a topic up takes as long as unpacking so many offsets. */
+    private static final int OFFSETS_PER_LOOKUP = 4;
+
+    private final PackedMap<PartitionName, Commit> offsets = new PackedMap<>(Codec.PARTITION, COMMIT);
     private long bytes;
 
     /** A null value removes. */
     public void put(String topic, int partition, Commit value) {
-        NavigableMap<Integer, Commit> partitions = topics.get(topic);
-        if (partitions == null) {
-            partitions = new TreeMap<>();
-            topics.put(topic, partitions);
-            bytes += Footprint.topic(topic);
-        }
-        Commit before = value == null ? partitions.remove(partition) : partitions.put(partition, value);
+        PartitionName at = new PartitionName(topic, partition);
+        boolean hadTopic = hasTopic(topic);
+        Commit before = value == null ? offsets.remove(at) : offsets.put(at, value);
         bytes += Footprint.offset(value) - Footprint.offset(before);
-        if (partitions.isEmpty()) {
-            topics.remove(topic);
+        if (value != null && !hadTopic) {
+            bytes += Footprint.topic(topic);
+        } else if (value == null && hadTopic && !hasTopic(topic)) {
             bytes -= Footprint.topic(topic);
         }
     }
@@ -39,27 +48,36 @@ public final class CommittedOffsets {
 
     /** Null when nothing is committed. */
     public Commit get(String topic, int partition) {
-        return topics.getOrDefault(topic, Collections.emptyNavigableMap()).get(partition);
+        return offsets.get(new PartitionName(topic, partition));
     }
 
-    public NavigableMap<String, NavigableMap<Integer, Commit>> all() {
-        return Collections.unmodifiableNavigableMap(topics);
+    public boolean hasTopic(String topic) {
+        return offsets.anyStartsWith(key -> key.name(topic));
+    }
+
+    /** In the order of the topics and partitions. */
+    public Map<PartitionName, Commit> all() {
+        return Collections.unmodifiableMap(offsets);
+    }
+
+    /** In the same order. */
+    public Stream<Map.Entry<PartitionName, Commit>> of(Set<String> topics) {
+        return topics.size() < offsets.size() / OFFSETS_PER_LOOKUP
+                ? topics.stream().sorted().flatMap(topic -> offsets.startingWith(key -> key.name(topic)))
+                : offsets.entrySet().stream()
+                        .filter(offset -> topics.contains(offset.getKey().topic()));
     }
 
     public boolean isEmpty() {
-        return topics.isEmpty();
+        return offsets.isEmpty();
     }
 
     /** Tombstones for those that match, without removing anything. */
     public List<GroupRecord> tombstones(String groupId, BiPredicate<String, Commit> which) {
-        List<GroupRecord> records = new ArrayList<>();
-        for (Map.Entry<String, NavigableMap<Integer, Commit>> topic : topics.entrySet()) {
-            for (Map.Entry<Integer, Commit> partition : topic.getValue().entrySet()) {
-                if (which.test(topic.getKey(), partition.getValue())) {
-                    records.add(new GroupRecord.Offset(groupId, topic.getKey(), partition.getKey(), null));
-                }
-            }
-        }
-        return records;
+        return offsets.entrySet().stream()
+                .filter(offset -> which.test(offset.getKey().topic(), offset.getValue()))
+                .<GroupRecord>map(offset -> new GroupRecord.Offset(
+                        groupId, offset.getKey().topic(), offset.getKey().partition(), null))
+                .toList();
     }
 }

@@ -20,6 +20,7 @@ import io.kagami.broker.group.core.record.ShareGroupRecord;
 import io.kagami.broker.group.core.share.ShareGroup;
 import io.kagami.broker.group.core.share.ShareGroups;
 import io.kagami.broker.partition.shard.core.Allowance;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import io.kagami.protocol.LongNames;
 import java.util.ArrayList;
@@ -139,16 +140,17 @@ public final class OffsetRules {
     }
 
     public List<Offset> committedBy(String groupId, Set<String> topics) {
-        List<Offset> found = new ArrayList<>();
         ClassicGroup group = groups.get(groupId);
-        if (group != null) {
-            group.offsets().all().forEach((topic, partitions) -> {
-                if (topics.contains(topic)) {
-                    partitions.forEach((partition, commit) -> found.add(new Offset(groupId, topic, partition, commit)));
-                }
-            });
-        }
-        return found;
+        return group == null
+                ? List.of()
+                : group.offsets()
+                        .of(topics)
+                        .map(each -> record(groupId, each.getKey(), each.getValue()))
+                        .toList();
+    }
+
+    private static Offset record(String groupId, PartitionName at, Commit commit) {
+        return new Offset(groupId, at.topic(), at.partition(), commit);
     }
 
     public GroupPosition position(String groupId, Commit commit) {
@@ -176,18 +178,18 @@ public final class OffsetRules {
             OffsetCommitResponseTopic answered =
                     new OffsetCommitResponseTopic().setName(topic.name()).setTopicId(topic.topicId());
             reply.topics().add(answered);
-            long topicBytes = known.all().containsKey(topic.name()) ? 0 : Footprint.topic(topic.name());
+            long topicBytes = known.hasTopic(topic.name()) ? 0 : Footprint.topic(topic.name());
             for (OffsetCommitRequestPartition partition : topic.partitions()) {
                 Errors own = refusal != Errors.NONE ? refusal : mayStore(partition, metadataMax);
                 if (own == Errors.NONE) {
                     Offset record = record(groupId, request, topic, partition, out.nowMs);
                     Commit before = known.get(topic.name(), partition.partitionIndex());
                     long growth = producer == null
-                            ? topicBytes + Footprint.offset(record.value()) - Footprint.offset(before)
+                            ? topicBytes + Footprint.growth(before, record.value())
                             : open.growth(producer.id(), record);
                     long bytes = groupBytes + growth;
                     // A transaction that replaces an offset needs its room only until it ends.
-                    boolean lasting = bytes > 0 && Footprint.offset(record.value()) > Footprint.offset(before);
+                    boolean lasting = bytes > 0 && Footprint.growth(before, record.value()) > 0;
                     if (lasting
                             ? allowance.grantsOffset(bytes, before != null, synced)
                             : allowance.admits(bytes, before != null)) {
@@ -269,12 +271,13 @@ public final class OffsetRules {
         }
         OffsetFetchResponseGroup reply = fetch(request, groups.get(request.groupId()));
         if (stable) {
-            reply.topics().forEach(topic -> topic.partitions().stream()
-                    .filter(row -> open.has(request.groupId(), topic.name(), row.partitionIndex()))
-                    .forEach(row -> row.setErrorCode(Errors.UNSTABLE_OFFSET_COMMIT.code())
-                            .setCommittedOffset(-1)
-                            .setCommittedLeaderEpoch(-1)
-                            .setMetadata("")));
+            reply.topics()
+                    .forEach(topic -> topic.partitions().stream()
+                            .filter(row -> open.has(request.groupId(), topic.name(), row.partitionIndex()))
+                            .forEach(row -> row.setErrorCode(Errors.UNSTABLE_OFFSET_COMMIT.code())
+                                    .setCommittedOffset(-1)
+                                    .setCommittedLeaderEpoch(-1)
+                                    .setMetadata("")));
         }
         return reply;
     }
@@ -284,10 +287,12 @@ public final class OffsetRules {
         OffsetFetchResponseGroup reply = new OffsetFetchResponseGroup().setGroupId(request.groupId());
         if (request.topics() == null) {
             if (group != null) {
-                group.offsets().all().forEach((topic, partitions) -> {
-                    OffsetFetchResponseTopics row = new OffsetFetchResponseTopics().setName(topic);
-                    partitions.forEach((partition, commit) -> row.partitions().add(row(partition, commit)));
-                    reply.topics().add(row);
+                List<OffsetFetchResponseTopics> topics = reply.topics();
+                group.offsets().all().forEach((at, commit) -> {
+                    if (topics.isEmpty() || !topics.getLast().name().equals(at.topic())) {
+                        topics.add(new OffsetFetchResponseTopics().setName(at.topic()));
+                    }
+                    topics.getLast().partitions().add(row(at.partition(), commit));
                 });
             }
             return reply;
@@ -354,13 +359,11 @@ public final class OffsetRules {
     public Outcome rewrite(long token, long nowMs) {
         Outcome.Builder out = new Outcome.Builder("", nowMs);
         for (ClassicGroup group : groups.values()) {
-            group.offsets()
-                    .all()
-                    .forEach((topic, partitions) -> partitions.forEach((partition, commit) -> {
-                        if (!open.has(group.groupId(), topic, partition)) {
-                            out.append(new Offset(group.groupId(), topic, partition, commit));
-                        }
-                    }));
+            group.offsets().all().forEach((at, commit) -> {
+                if (!open.has(group.groupId(), at.topic(), at.partition())) {
+                    out.append(record(group.groupId(), at, commit));
+                }
+            });
         }
         return out.reply(token, Errors.NONE).build();
     }
@@ -478,7 +481,7 @@ public final class OffsetRules {
         // a tombstone would take along what a transaction may commit yet
         old.removeAll(open.tombstones(record -> record.groupId().equals(groupId)));
         old.forEach(out::append);
-        int kept = group.offsets().all().values().stream().mapToInt(Map::size).sum() - old.size();
+        int kept = group.offsets().all().size() - old.size();
         boolean unused =
                 group.phase() == GroupPhase.EMPTY && kept == 0 && group.pendingCount() == 0 && !open.of(groupId);
         if (unused && modern == null) {

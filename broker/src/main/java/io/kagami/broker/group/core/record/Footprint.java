@@ -28,7 +28,9 @@ public final class Footprint {
     private static final long GROUP = 800;
     private static final long MEMBER = 800;
     private static final long PENDING_MEMBER = 400;
-    private static final long OFFSET = 150;
+    /** Packed, without its metadata. */
+    private static final long OFFSET = 22;
+
     private static final long OPEN_OFFSET = 600;
     /** A map or set of partitions, with its key. */
     private static final long TOPIC = 160;
@@ -38,7 +40,8 @@ public final class Footprint {
     private static final long PARTITION = 64;
     private static final long PROTOCOLS_MIN = 2048;
     private static final long ASSIGNMENT_MIN = 512;
-    private static final long OFFSET_METADATA_MIN = 64;
+    /** Kafka Streams and other libraries commit no more metadata than this. */
+    private static final long ORDINARY_METADATA_MAX = 32;
 
     /** A member of a classic group, with 300 bytes for its IDs. */
     public static final long TYPICAL_MEMBER = MEMBER + PROTOCOLS_MIN + ASSIGNMENT_MIN + 300;
@@ -167,16 +170,22 @@ public final class Footprint {
 
     /** What a group's first offset for a topic adds. */
     public static long topic(String topic) {
-        return TOPIC + text(topic);
+        return topic.length();
     }
 
     public static long offset(GroupRecord.Commit commit) {
-        return commit == null ? 0 : OFFSET + Math.max(OFFSET_METADATA_MIN, text(commit.metadata()));
+        return commit == null ? 0 : OFFSET + LongNames.bytes(commit.metadata());
+    }
+
+    /** What a commit must be granted. One that replaces an offset needs nothing for ordinary metadata. */
+    public static long growth(GroupRecord.Commit before, GroupRecord.Commit after) {
+        long bytes = offset(after) - offset(before);
+        return before != null && offset(after) <= OFFSET + ORDINARY_METADATA_MAX ? Math.min(0, bytes) : bytes;
     }
 
     /** A record of an open transaction. It counts more than the offset that it becomes, so the commit of the transaction adds nothing. */
     public static long open(GroupRecord record) {
         long bytes = OPEN_OFFSET + Math.min(text(record.groupId()), 2L * LongNames.UNSHARED_CHARACTERS_MAX);
-        return record instanceof Offset offset ? bytes + text(offset.topic()) + offset(offset.value()) : bytes;
+        return record instanceof Offset offset ? bytes + text(offset.topic()) + 2 * offset(offset.value()) : bytes;
     }
 }

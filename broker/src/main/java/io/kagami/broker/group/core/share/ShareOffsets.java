@@ -77,10 +77,7 @@ public final class ShareOffsets {
     public Map<PartitionName, GroupPosition> all(String groupId) {
         Map<PartitionName, GroupPosition> offsets = new LinkedHashMap<>();
         if (shares.get(groupId) != null) {
-            held(groupId)
-                    .all()
-                    .forEach((topic, partitions) -> partitions.forEach((partition, commit) ->
-                            offsets.put(new PartitionName(topic, partition), committed(commit))));
+            held(groupId).all().forEach((at, commit) -> offsets.put(at, committed(commit)));
         }
         return offsets;
     }
@@ -130,7 +127,7 @@ public final class ShareOffsets {
     }
 
     private boolean has(String groupId, String topic) {
-        return held(groupId).all().containsKey(topic);
+        return held(groupId).hasTopic(topic);
     }
 
     /**
@@ -148,9 +145,10 @@ public final class ShareOffsets {
     private void noteFirstCounts(ShareGroup group, Set<String> begun, Set<String> deleted, Outcome.Builder out) {
         ClusterImage image = rules.image();
         Map<Uuid, Integer> counts = new HashMap<>(group.firstCounts());
-        counts.keySet().removeIf(id -> image.topic(id)
-                .filter(topic -> has(group.groupId(), topic.name()) && !deleted.contains(topic.name()))
-                .isEmpty());
+        counts.keySet()
+                .removeIf(id -> image.topic(id)
+                        .filter(topic -> has(group.groupId(), topic.name()) && !deleted.contains(topic.name()))
+                        .isEmpty());
         begun.stream()
                 .map(image.topics()::get)
                 .filter(Objects::nonNull)
@@ -224,7 +222,7 @@ public final class ShareOffsets {
     private boolean append(String groupId, PartitionName at, GroupPosition next, Outcome.Builder out) {
         Commit before = held(groupId).get(at.topic(), at.partition());
         Commit after = commit(next, out.nowMs);
-        long growth = Footprint.offset(after) - Footprint.offset(before);
+        long growth = Footprint.growth(before, after);
         if (growth > 0 && !allowance.grantsOffset(growth, before != null, false)) {
             return false;
         }

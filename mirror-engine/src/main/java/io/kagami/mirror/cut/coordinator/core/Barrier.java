@@ -1,7 +1,6 @@
 package io.kagami.mirror.cut.coordinator.core;
 
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Consumer;
 
@@ -26,8 +25,7 @@ final class Barrier {
     private final int[] brokers;
     private final long[] sourceStarts;
     private final Map<Integer, SourceEnds.Bracket> states;
-    private Map<CutOffsets.Key, CutOffsets.Write> plainCommits;
-    private long size;
+    private final Writes plainCommits;
 
     Barrier(
             long number,
@@ -35,7 +33,7 @@ final class Barrier {
             long completeCommits,
             SourceEnds read,
             Collection<TrackedLog> logs,
-            Map<CutOffsets.Key, CutOffsets.Write> plainCommits,
+            Writes plainCommits,
             long plainAtMs) {
         this.plainAtMs = plainAtMs;
         this.number = number;
@@ -58,7 +56,6 @@ final class Barrier {
         }
         this.states = read.states();
         this.plainCommits = plainCommits;
-        this.size = CutOffsets.sizeOf(plainCommits.values());
     }
 
     long number() {
@@ -101,14 +98,13 @@ final class Barrier {
 
     /** The {@link Entries} of the plain commits. */
     long size() {
-        return size;
+        return Entries.ofBytes(plainCommits.bytes());
     }
 
     /** Gives up the plain commits. */
     void admit(Consumer<CutOffsets.Write> receiver) {
-        plainCommits.values().forEach(receiver);
-        plainCommits = new HashMap<>();
-        size = 0;
+        plainCommits.forEach(receiver);
+        plainCommits.clear();
     }
 
     /** Takes over what an earlier barrier was to admit. A fetched offset does not replace a commit from the log. */
@@ -116,8 +112,7 @@ final class Barrier {
         earlier.admit(write -> {
             CutOffsets.Write later = plainCommits.get(write.key());
             if (later == null || (write.value() != null && write.logOffset() > later.logOffset())) {
-                plainCommits.put(write.key(), write);
-                size += write.size() - (later == null ? 0 : later.size());
+                plainCommits.put(write);
             }
         });
     }

@@ -1,6 +1,8 @@
 package io.kagami.mirror.cut.coordinator.core;
 
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.packed.Codec;
+import io.kagami.mirror.core.packed.GroupPartition;
 import io.kagami.mirror.cut.coordinator.core.CutOffsets.Write;
 import io.kagami.mirror.cut.core.GroupOffsets;
 import io.kagami.mirror.cut.core.Piece;
@@ -33,8 +35,8 @@ public final class BookmarkReplay {
     private final Map<PartitionName, Long> consumed = new HashMap<>();
 
     private final Map<Transaction, List<Write>> open = new HashMap<>();
-    private final Map<CutOffsets.Key, Write> committed = new HashMap<>();
-    private final Set<CutOffsets.Key> transactional = new HashSet<>();
+    private final Writes committed = new Writes();
+    private final Map<GroupPartition, Boolean> transactional = GroupPartition.newMap(Codec.MEMBER);
     private long size;
 
     /**
@@ -43,11 +45,15 @@ public final class BookmarkReplay {
      */
     public BookmarkReplay(Set<PartitionName> logs, Collection<GroupOffsets> rows) {
         this.logs = logs;
-        rows.stream().filter(GroupOffsets::transactional).forEach(row -> row.offsets()
-                .forEach((partition, value) -> commit(
-                        new Write(
-                                new CutOffsets.Key(row.group(), new PartitionName(row.topic(), partition)), value, -1),
-                        true)));
+        rows.stream()
+                .filter(GroupOffsets::transactional)
+                .forEach(row -> row.offsets()
+                        .forEach((partition, value) -> commit(
+                                new Write(
+                                        new GroupPartition(row.group(), new PartitionName(row.topic(), partition)),
+                                        value,
+                                        -1),
+                                true)));
     }
 
     /** One record of the transaction log. */
@@ -85,34 +91,33 @@ public final class BookmarkReplay {
         if (!logs.contains(write.key().at()) || (earlier != null && earlier.logOffset() > write.logOffset())) {
             return;
         }
-        committed.put(write.key(), write);
-        size += write.size() - (earlier == null ? 0 : earlier.size());
+        committed.put(write);
         if (write.value() == null) {
             transactional.remove(write.key());
         } else if (inTransaction) {
-            transactional.add(write.key());
+            transactional.put(write.key(), true);
         }
     }
 
     /** The {@link Entries} of the replay. */
     public long size() {
-        return size;
+        return size + Entries.ofBytes(committed.bytes());
     }
 
     /** Adds the known offsets of a group that has just been fetched. */
     void supplement(
             CutOffsets offsets, String group, Map<PartitionName, GroupPosition> fetched, Set<PartitionName> pending) {
-        fetched.forEach((at, value) -> inherit(offsets, new CutOffsets.Key(group, at), value));
+        fetched.forEach((at, value) -> inherit(offsets, new GroupPartition(group, at), value));
         for (PartitionName at : pending) {
-            Write known = committed.get(new CutOffsets.Key(group, at));
+            Write known = committed.get(new GroupPartition(group, at));
             if (known != null && known.value() != null) {
                 inherit(offsets, known.key(), known.value());
             }
         }
     }
 
-    private void inherit(CutOffsets offsets, CutOffsets.Key key, GroupPosition value) {
-        offsets.onInherited(new Write(key, value, -1), transactional.contains(key));
+    private void inherit(CutOffsets offsets, GroupPartition key, GroupPosition value) {
+        offsets.onInherited(new Write(key, value, -1), transactional.containsKey(key));
     }
 
     /** All groups have been fetched. */

@@ -1,10 +1,14 @@
 package io.kagami.mirror.cut.coordinator.core;
 
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.packed.Codec;
+import io.kagami.mirror.core.packed.GroupPartition;
+import io.kagami.mirror.core.packed.GroupTopic;
+import io.kagami.mirror.core.packed.OffsetMap;
 import io.kagami.mirror.cut.core.GroupOffsets;
+import io.kagami.mirror.cut.core.GroupRows;
 import io.kagami.mirror.ports.InternalRecords.OffsetRecord;
 import io.kagami.mirror.sync.offsets.core.GroupPosition;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -13,21 +17,20 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
-import java.util.stream.Stream;
 
 /** The committed offsets of the source's groups as of the cut. Each group's records in {@code __consumer_offsets} count as a log of their own. */
 final class CutOffsets {
-    record Key(String group, PartitionName at) {}
 
     /**
      * @param value null for a deletion
      * @param logOffset of the record. As in Kafka, the later record wins, whichever is committed first. It is -1 for an offset from OffsetFetch.
      */
-    record Write(Key key, GroupPosition value, long logOffset) {
+    record Write(GroupPartition key, GroupPosition value, long logOffset) {
         static Write of(OffsetRecord offset, long logOffset) {
-            return new Write(new Key(offset.group(), offset.at()), offset.value(), logOffset);
+            return new Write(new GroupPartition(offset.group(), offset.at()), offset.value(), logOffset);
         }
 
         /** See {@link Entries}. */
@@ -36,12 +39,10 @@ final class CutOffsets {
         }
     }
 
-    private record Row(String group, String topic) {}
-
-    private final Predicate<Key> stored;
-    private final Map<Row, Map<Integer, Write>> rows = new HashMap<>();
-    private final Set<Row> transactional = new HashSet<>();
-    private final Set<Row> changed = new HashSet<>();
+    private final Predicate<GroupPartition> stored;
+    private final Writes rows = new Writes();
+    private final Set<GroupTopic> transactional = new HashSet<>();
+    private final OffsetMap<GroupTopic, String, Boolean> changed = GroupTopic.newMap(Codec.MEMBER);
     /** By group, the COMMIT markers of its pieces that are not kept. */
     private final Map<String, TreeSet<Long>> markers = new HashMap<>();
     /** The groups whose earlier offsets OffsetFetch has returned. It omits a group that the principal may not describe. */
@@ -52,17 +53,15 @@ final class CutOffsets {
      * The offsets that OffsetFetch has withheld. A coordinator applies a commit some time after its marker, so the offset that it would have returned
      * could be older than the records that precede the tail.
      */
-    private final Set<Key> pending = new HashSet<>();
+    private final Set<GroupPartition> pending = new HashSet<>();
 
     private final GroupAccess access = new GroupAccess();
-    private Map<Key, Write> plain = new HashMap<>();
-    /** The {@link Entries} of the rows, the undecided pieces, the plain commits and the fetched groups. */
+    private Writes plain = new Writes();
+    /** The {@link Entries} of the undecided pieces and the fetched groups. */
     private long size;
 
-    private long changedSize;
-
     /** @param stored whether the cut includes an offset */
-    CutOffsets(Predicate<Key> stored) {
+    CutOffsets(Predicate<GroupPartition> stored) {
         this.stored = stored;
     }
 
@@ -74,14 +73,13 @@ final class CutOffsets {
         return sum;
     }
 
-    private static long sizeOf(Write write) {
-        return write == null ? 0 : write.size();
-    }
-
     void onFetched(String group, Map<PartitionName, GroupPosition> offsets, Set<PartitionName> withheld) {
         onVisible(group);
-        offsets.forEach((at, value) -> apply(new Write(new Key(group, at), value, -1)));
-        withheld.stream().map(at -> new Key(group, at)).filter(stored).forEach(pending::add);
+        offsets.forEach((at, value) -> apply(new Write(new GroupPartition(group, at), value, -1)));
+        withheld.stream()
+                .map(at -> new GroupPartition(group, at))
+                .filter(stored)
+                .forEach(pending::add);
     }
 
     /** It counts as fetched. See {@link BookmarkReplay}. */
@@ -96,18 +94,18 @@ final class CutOffsets {
     List<PartitionName> onRefetched(
             String group, Map<PartitionName, GroupPosition> offsets, Set<PartitionName> withheld) {
         onVisible(group);
-        List<Key> settled = pending.stream()
+        List<GroupPartition> settled = pending.stream()
                 .filter(key -> key.group().equals(group) && !withheld.contains(key.at()))
                 .toList();
         settled.forEach(key -> apply(new Write(key, offsets.get(key.at()), -1)));
-        return settled.stream().map(Key::at).toList();
+        return settled.stream().map(GroupPartition::at).toList();
     }
 
     /** Offsets that may have been hidden before. They count as plain commits, where the tail has shown none. */
     void onFound(String group, Map<PartitionName, GroupPosition> offsets) {
         offsets.forEach((at, value) -> {
-            if (!plain.containsKey(new Key(group, at))) {
-                onPlain(new Write(new Key(group, at), value, -1));
+            if (plain.get(new GroupPartition(group, at)) == null) {
+                onPlain(new Write(new GroupPartition(group, at), value, -1));
             }
         });
     }
@@ -118,31 +116,37 @@ final class CutOffsets {
 
     void onHidden(Set<String> groups) {
         groups.forEach(group -> access.onChecked(group, false));
-        remove(row -> groups.contains(row.group()));
+        remove(topic -> true, groups::contains);
     }
 
     void removeTopic(String topic) {
-        remove(row -> row.topic().equals(topic));
+        remove(topic::equals, group -> true);
     }
 
-    private void remove(Predicate<Row> which) {
-        touch(which);
-        rows.keySet().stream()
-                .filter(which)
-                .toList()
-                .forEach(row -> size -= sizeOf(rows.remove(row).values()));
-        transactional.removeIf(which);
+    private void remove(Predicate<String> topics, Predicate<String> groups) {
+        touch(topics, groups);
+        forEach(topics, groups, write -> rows.remove(write.key()));
+        transactional.removeIf(row -> topics.test(row.topic()) && groups.test(row.group()));
     }
 
     /** The cut has gained or lost partitions of these topics. */
     void onScopeChanged(Set<String> topics) {
-        touch(row -> topics.contains(row.topic()));
+        touch(topics::contains, group -> true);
     }
 
-    private void touch(Predicate<Row> which) {
-        Stream.concat(rows.keySet().stream(), transactional.stream())
-                .filter(which)
+    private void touch(Predicate<String> topics, Predicate<String> groups) {
+        forEach(topics, groups, write -> onChanged(rowOf(write)));
+        transactional.stream()
+                .filter(row -> topics.test(row.topic()) && groups.test(row.group()))
                 .forEach(this::onChanged);
+    }
+
+    private void forEach(Predicate<String> topics, Predicate<String> groups, Consumer<Write> action) {
+        rows.topics().stream()
+                .filter(topics)
+                .flatMap(rows::ofTopic)
+                .filter(write -> groups.test(write.key().group()))
+                .forEach(action);
     }
 
     void dropPending(String topic) {
@@ -151,7 +155,7 @@ final class CutOffsets {
 
     /** Whether the cut knows all earlier offsets in these partitions. */
     boolean isComplete(Predicate<PartitionName> partitions) {
-        return unfetched.isEmpty() && pending.stream().map(Key::at).noneMatch(partitions);
+        return unfetched.isEmpty() && pending.stream().map(GroupPartition::at).noneMatch(partitions);
     }
 
     /** Whether an unfinished commit withholds an offset in the topic. */
@@ -160,9 +164,8 @@ final class CutOffsets {
     }
 
     /** 0 if the group has none. */
-    long offset(Key key) {
-        Write kept = rows.getOrDefault(new Row(key.group(), key.at().topic()), Map.of())
-                .get(key.at().partition());
+    long offset(GroupPartition key) {
+        Write kept = rows.get(key);
         return kept == null ? 0 : kept.value().offset();
     }
 
@@ -198,15 +201,14 @@ final class CutOffsets {
 
     void onPlain(Write write) {
         if (mayStore(write)) {
-            size += write.size() - sizeOf(plain.put(write.key(), write));
+            plain.put(write);
         }
     }
 
     /** The plain commits since the last call. */
-    Map<Key, Write> takePlain() {
-        Map<Key, Write> taken = plain;
-        plain = new HashMap<>();
-        size -= sizeOf(taken.values());
+    Writes takePlain() {
+        Writes taken = plain;
+        plain = new Writes();
         return taken;
     }
 
@@ -237,8 +239,8 @@ final class CutOffsets {
         }
     }
 
-    private void onChanged(Row row) {
-        changedSize += changed.add(row) ? Entries.of(row.group()) : 0;
+    private void onChanged(GroupTopic row) {
+        changed.put(row, true);
     }
 
     /** The first COMMIT marker of the group that is not kept. Requires that there is one. */
@@ -259,32 +261,31 @@ final class CutOffsets {
         }
     }
 
-    private static Row rowOf(Write write) {
-        return new Row(write.key().group(), write.key().at().topic());
+    private static GroupTopic rowOf(Write write) {
+        return new GroupTopic(write.key().group(), write.key().at().topic());
     }
 
     private void apply(Write write) {
         if (!stored.test(write.key())) {
             return;
         }
-        Row row = rowOf(write);
-        Map<Integer, Write> offsets = rows.computeIfAbsent(row, any -> new HashMap<>());
-        int partition = write.key().at().partition();
+        GroupTopic row = rowOf(write);
+        Write earlier = rows.get(write.key());
         pending.remove(write.key());
         // The offsets of share groups have no place in the log, and arrive in order.
         boolean newShareOffset = write.value() != null
                 && write.value().isShare()
-                && offsets.containsKey(partition)
-                && !write.value().equals(offsets.get(partition).value());
-        if (!offsets.containsKey(partition)
-                || offsets.get(partition).logOffset() < write.logOffset()
-                || newShareOffset) {
-            size -= sizeOf(offsets.get(partition));
-            size += sizeOf(offsets.compute(partition, (any, earlier) -> write.value() == null ? null : write));
+                && earlier != null
+                && !write.value().equals(earlier.value());
+        if (earlier == null || earlier.logOffset() < write.logOffset() || newShareOffset) {
+            if (write.value() == null) {
+                rows.remove(write.key());
+            } else {
+                rows.put(write);
+            }
             onChanged(row);
         }
-        if (offsets.isEmpty()) {
-            rows.remove(row);
+        if (write.value() == null && !rows.has(row)) {
             transactional.remove(row);
             access.forget(row.group());
         }
@@ -292,9 +293,7 @@ final class CutOffsets {
 
     /** Whether any offset that was committed in a transaction matches. */
     boolean anyTransactional(Predicate<Write> test) {
-        return transactional.stream()
-                .flatMap(row -> rows.getOrDefault(row, Map.of()).values().stream())
-                .anyMatch(test);
+        return transactional.stream().flatMap(rows::of).anyMatch(test);
     }
 
     /**
@@ -302,33 +301,35 @@ final class CutOffsets {
      *
      * @param partitions the number that the cut has of a topic
      */
-    List<GroupOffsets> take(boolean all, ToIntFunction<String> partitions) {
+    GroupRows take(boolean all, ToIntFunction<String> partitions) {
         if (all) {
-            touch(row -> true);
+            touch(topic -> true, group -> true);
         }
-        List<Row> due = List.copyOf(changed);
-        changed.clear();
-        changedSize = 0;
-        List<GroupOffsets> taken = new ArrayList<>();
-        for (Row row : due) {
+        GroupRows taken = new GroupRows();
+        Set<GroupTopic> withheld = GroupTopic.newSet();
+        for (GroupTopic row : changed.keySet()) {
             if (access.unchecked().contains(row.group())) {
-                onChanged(row);
+                withheld.add(row);
                 continue;
             }
             int count = partitions.applyAsInt(row.topic());
             Map<Integer, GroupPosition> offsets = new TreeMap<>();
-            rows.getOrDefault(row, Map.of()).forEach((partition, write) -> {
-                if (partition < count) {
-                    offsets.put(partition, write.value());
-                }
-            });
+            rows.of(row)
+                    .filter(write -> write.key().at().partition() < count)
+                    .forEach(write -> offsets.put(write.key().at().partition(), write.value()));
             taken.add(new GroupOffsets(row.group(), row.topic(), count > 0 && transactional.contains(row), offsets));
         }
+        changed.clear();
+        withheld.forEach(this::onChanged);
         return taken;
     }
 
-    /** The {@link Entries} in memory. While no cut is taken, the changed rows include all that have been deleted. */
+    /**
+     * The {@link Entries} in memory. While no cut is taken, the changed rows include all that have been deleted. The stored cut has two more copies of
+     * the metadata; the mirror's coordinator counts the rest of those copies with the synced offsets.
+     */
     long size() {
-        return Math.max(size, changedSize) + pending.size() + access.size();
+        long bytes = rows.bytes() + 2 * rows.metadataCharacters() + plain.bytes() + changed.bytes();
+        return size + Entries.ofBytes(bytes) + transactional.size() + pending.size() + access.size();
     }
 }

@@ -1,6 +1,7 @@
 package io.kagami.mirror.cut.coordinator.core;
 
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.packed.GroupPartition;
 import io.kagami.mirror.cut.core.LogScan;
 import io.kagami.mirror.cut.core.Piece;
 import io.kagami.mirror.ports.InternalRecords.OffsetRecord;
@@ -119,7 +120,7 @@ public final class CutTracker {
 
     /** They count as plain commits. */
     public void onShareOffsets(String group, Map<PartitionName, GroupPosition> read) {
-        read.forEach((at, value) -> onPlain(new CutOffsets.Write(new CutOffsets.Key(group, at), value, -1)));
+        read.forEach((at, value) -> onPlain(new CutOffsets.Write(new GroupPartition(group, at), value, -1)));
     }
 
     /** The source deletes a topic's offsets with it, and later ones are those of another topic. */
@@ -204,7 +205,7 @@ public final class CutTracker {
                 commits.first(commit -> !commit.isComplete()),
                 ends,
                 logs.values(),
-                caughtUp ? offsets.takePlain() : new HashMap<>(),
+                caughtUp ? offsets.takePlain() : new Writes(),
                 barriers.isEmpty() ? ends.readAtMs() : plainAtMs(barriers.get(barriers.size() - 1)));
         if (floor == null) {
             floor = barrier;
@@ -687,9 +688,12 @@ public final class CutTracker {
 
     /** Whether a commit is still not kept although the logs have all that the source had this long after it. Only another tracker gets past it. */
     public boolean isStuck(long forMs) {
-        return commits.next().stream().filter(dropped::isAwaited).limit(1).anyMatch(first -> barriers.stream()
-                .anyMatch(barrier -> barrier.readAtMs() >= first.seenAtMs() + forMs
-                        && lagging(barrier).isEmpty()));
+        return commits.next().stream()
+                .filter(dropped::isAwaited)
+                .limit(1)
+                .anyMatch(first -> barriers.stream()
+                        .anyMatch(barrier -> barrier.readAtMs() >= first.seenAtMs() + forMs
+                                && lagging(barrier).isEmpty()));
     }
 
     /** The logs that lack records of the barrier, and for which barriers or commits wait. */

@@ -1,6 +1,7 @@
 package io.kagami.mirror.cut.coordinator.core;
 
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.packed.GroupPartition;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
@@ -53,8 +54,9 @@ final class DroppedCommits {
         for (Commit commit : all) {
             if (isCopied(commit)) {
                 passed.add(commit);
-                commit.pieces().forEach(piece -> markers.computeIfAbsent(piece.log(), any -> new HashSet<>())
-                        .add(piece.markerOffset()));
+                commit.pieces()
+                        .forEach(piece -> markers.computeIfAbsent(piece.log(), any -> new HashSet<>())
+                                .add(piece.markerOffset()));
             }
         }
     }
@@ -124,7 +126,7 @@ final class DroppedCommits {
                 .collect(Collectors.toCollection(HashSet::new));
         boolean assumed = held.stream().anyMatch(topics.assumptions()::containsKey);
         held.removeIf(TrackedLog::isOffsetsLog);
-        List<CutOffsets.Key> inputs = commits.stream()
+        List<GroupPartition> inputs = commits.stream()
                 .flatMap(Commit::inputs)
                 .map(CutOffsets.Write::key)
                 .toList();
@@ -132,7 +134,7 @@ final class DroppedCommits {
                 || hasGrown(topic, commits, held)
                 || held.stream().anyMatch(log -> log.sourceStart() > log.end())
                 || inputs.stream().anyMatch(this::mayBeDeleted)
-                || holdsOthers(held, inputs.stream().map(CutOffsets.Key::group).collect(Collectors.toSet()));
+                || holdsOthers(held, inputs.stream().map(GroupPartition::group).collect(Collectors.toSet()));
     }
 
     /** Whether a failover would drop more than when the first commit was dropped. */
@@ -146,7 +148,7 @@ final class DroppedCommits {
     }
 
     /** Whether the group may be unable to compute the dropped output again. */
-    private boolean mayBeDeleted(CutOffsets.Key input) {
+    private boolean mayBeDeleted(GroupPartition input) {
         TrackedLog log = topics.logs().get(input.at());
         return log != null
                 && (topics.assumptions().containsKey(log)

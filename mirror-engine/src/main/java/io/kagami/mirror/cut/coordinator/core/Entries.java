@@ -4,7 +4,15 @@ package io.kagami.mirror.cut.coordinator.core;
 final class Entries {
     private static final int CHARACTERS_PER_ENTRY = 256;
 
+    /** The heap of an object with its map entry and its texts. {@code EngineOptions} has the same number. */
+    private static final int BYTES_PER_ENTRY = 330;
+
     private Entries() {}
+
+    /** For what is packed. */
+    static long ofBytes(long bytes) {
+        return Math.ceilDiv(bytes, BYTES_PER_ENTRY);
+    }
 
     /** For an object that holds this text, which may be null. */
     static long of(String text) {

@@ -1,11 +1,13 @@
 package io.kagami.mirror.cut.coordinator.core;
 
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.packed.Codec;
+import io.kagami.mirror.core.packed.GroupPartition;
+import io.kagami.mirror.core.packed.OffsetMap;
 import io.kagami.mirror.cut.core.GroupOffsets;
+import java.util.Collection;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
 
 /**
  * The offsets from which transactional groups would compute their dropped output again. Retention must keep the records above them. An offset that has
@@ -14,49 +16,47 @@ import java.util.stream.Collectors;
 public final class NeededInput {
     private record Position(long offset, long movedAtMs) {}
 
-    private record Row(String group, String topic) {}
+    private static final Codec<Position> POSITION = new Codec<>(
+            (out, position) -> out.number(position.offset()).number(position.movedAtMs()),
+            in -> new Position(in.number(), in.number()));
 
-    private final Map<Row, Map<Integer, Position>> rows = new HashMap<>();
+    private OffsetMap<GroupPartition, String, Position> positions = GroupPartition.newMap(POSITION);
     private long additions;
 
     /** @param whole whether these are all rows of the cut, rather than those that have changed */
-    public void onStored(List<GroupOffsets> groups, boolean whole, long atMs) {
-        if (whole) {
-            rows.keySet()
-                    .retainAll(groups.stream()
-                            .map(group -> new Row(group.group(), group.topic()))
-                            .collect(Collectors.toSet()));
-        }
+    public void onStored(Collection<GroupOffsets> groups, boolean whole, long atMs) {
+        OffsetMap<GroupPartition, String, Position> earlier = positions;
+        positions = whole ? GroupPartition.newMap(POSITION) : earlier;
         for (GroupOffsets group : groups) {
-            rows.compute(
-                    new Row(group.group(), group.topic()),
-                    (row, before) ->
-                            group.transactional() ? moved(before == null ? Map.of() : before, group, atMs) : null);
+            Map<Integer, Position> before = earlier.row(group.topic(), group.group());
+            before.keySet().forEach(partition -> positions.remove(key(group, partition)));
+            if (group.transactional()) {
+                group.offsets()
+                        .forEach((partition, value) -> positions.put(
+                                key(group, partition), moved(before.get(partition), value.offset(), atMs)));
+            }
         }
     }
 
-    private Map<Integer, Position> moved(Map<Integer, Position> before, GroupOffsets group, long atMs) {
-        Map<Integer, Position> positions = new HashMap<>();
-        group.offsets().forEach((partition, value) -> {
-            Position known = before.get(partition);
-            if (known == null || value.offset() < known.offset()) {
-                additions++;
-            }
-            positions.put(
-                    partition,
-                    known != null && known.offset() == value.offset() ? known : new Position(value.offset(), atMs));
-        });
-        return positions;
+    private static GroupPartition key(GroupOffsets group, int partition) {
+        return new GroupPartition(group.group(), new PartitionName(group.topic(), partition));
+    }
+
+    private Position moved(Position known, long offset, long atMs) {
+        if (known == null || offset < known.offset()) {
+            additions++;
+        }
+        return known != null && known.offset() == offset ? known : new Position(offset, atMs);
     }
 
     /** For each partition, the lowest offset that has moved after this time. */
     public Map<PartitionName, Long> lowest(long afterMs) {
         Map<PartitionName, Long> lowest = new HashMap<>();
-        rows.forEach((row, positions) -> positions.forEach((partition, position) -> {
+        positions.forEach((key, position) -> {
             if (position.movedAtMs() > afterMs) {
-                lowest.merge(new PartitionName(row.topic(), partition), position.offset(), Math::min);
+                lowest.merge(key.at(), position.offset(), Math::min);
             }
-        }));
+        });
         return lowest;
     }
 

@@ -3,6 +3,7 @@ package io.kagami.mirror.cut.coordinator.core;
 import io.kagami.mirror.cut.core.GroupOffsets;
 import io.kagami.mirror.cut.core.PartitionCut;
 import io.kagami.mirror.cut.core.TopicStanding;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -24,7 +25,7 @@ public record ProvenCut(
         long plainLagMs,
         boolean counted,
         Map<String, List<PartitionCut>> topics,
-        List<GroupOffsets> offsets,
+        Collection<GroupOffsets> offsets,
         Map<String, TopicStanding> standings,
         Set<Long> producersWithOffsets,
         Bookmark bookmark) {}

@@ -1,5 +1,9 @@
 package io.kagami.mirror.sync.offsets.core;
 
+import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.packed.Codec;
+import io.kagami.mirror.core.packed.PackedMap;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.LongToIntFunction;
 
@@ -13,6 +17,10 @@ import java.util.function.LongToIntFunction;
 public record GroupPosition(long offset, int leaderEpoch, String metadata, Type type) {
     /** Precedes a consumer's stored metadata if that looks like a share state. Base64 has no exclamation mark. */
     private static final String ESCAPE = ShareState.PREFIX + "!";
+
+    public static final Codec<GroupPosition> PACKED = new Codec<>(
+            (out, value) -> out.number(value.offset).number(value.leaderEpoch).text(value.storedMetadata()),
+            in -> fromStored(in.number(), (int) in.number(), in.text()));
 
     /** The names are sent between nodes. */
     public enum Type {
@@ -32,6 +40,13 @@ public record GroupPosition(long offset, int leaderEpoch, String metadata, Type 
 
     public static GroupPosition consumer(long offset, int leaderEpoch, String metadata) {
         return new GroupPosition(offset, leaderEpoch, metadata, Type.CONSUMER);
+    }
+
+    /** A packed copy of one group's offsets. */
+    public static Map<PartitionName, GroupPosition> pack(Map<PartitionName, GroupPosition> offsets) {
+        Map<PartitionName, GroupPosition> packed = new PackedMap<>(Codec.PARTITION, PACKED);
+        packed.putAll(offsets);
+        return packed;
     }
 
     /** The inverse of {@link #storedMetadata}. */

@@ -1,9 +1,14 @@
 package io.kagami.mirror.sync.offsets.core;
 
+import io.kagami.mirror.core.packed.Codec;
+
 /** The source's committed offset of one group and partition when it was last read, and what the sync did with it. */
 public record SyncedOffset(long sourceOffset, State state) {
     /** Leaves room for the state in {@link #encode}. A client can commit more, but no log gets this long. */
     private static final long OFFSET_MAX = Long.MAX_VALUE >> 2;
+
+    public static final Codec<SyncedOffset> PACKED =
+            new Codec<>((out, value) -> out.number(value.encode()), in -> decode(in.number()));
 
     /** The codes are stored. */
     public enum State {

@@ -164,7 +164,7 @@ class AssumptionTest extends Script {
 
     private Barrier barrier(long completeCommits, long endOfA) {
         SourceEnds ends = new SourceEnds(++nowMs, Map.of(A, new SourceEnds.End(1, endOfA)), Map.of());
-        return new Barrier(nowMs, 10, completeCommits, ends, topics.logs().values(), Map.of(), 0);
+        return new Barrier(nowMs, 10, completeCommits, ends, topics.logs().values(), new Writes(), 0);
     }
 
     @Test

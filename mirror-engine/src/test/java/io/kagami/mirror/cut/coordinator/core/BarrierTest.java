@@ -2,26 +2,21 @@ package io.kagami.mirror.cut.coordinator.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.mirror.core.packed.GroupPartition;
 import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class BarrierTest {
-    private static final CutOffsets.Key KEY = new CutOffsets.Key("g", Script.A);
+    private static final GroupPartition KEY = new GroupPartition("g", Script.A);
 
     private static Barrier barrier(long number, CutOffsets.Write plain) {
-        return new Barrier(
-                number,
-                0,
-                0,
-                new SourceEnds(number, Map.of(), Map.of()),
-                List.of(),
-                new HashMap<>(Map.of(KEY, plain)),
-                0);
+        Writes commits = new Writes();
+        commits.put(plain);
+        return new Barrier(number, 0, 0, new SourceEnds(number, Map.of(), Map.of()), List.of(), commits, 0);
     }
 
     @ParameterizedTest

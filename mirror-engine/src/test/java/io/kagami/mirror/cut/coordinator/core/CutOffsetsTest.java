@@ -3,6 +3,7 @@ package io.kagami.mirror.cut.coordinator.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.packed.GroupPartition;
 import io.kagami.mirror.cut.coordinator.core.CutOffsets.Write;
 import io.kagami.mirror.cut.core.GroupOffsets;
 import io.kagami.mirror.sync.offsets.core.GroupPosition;
@@ -14,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class CutOffsetsTest {
-    private static final CutOffsets.Key KEY = new CutOffsets.Key("g", new PartitionName("t", 0));
+    private static final GroupPartition KEY = new GroupPartition("g", new PartitionName("t", 0));
 
     private final CutOffsets offsets = new CutOffsets(key -> true);
 
@@ -23,14 +24,14 @@ class CutOffsetsTest {
     }
 
     private List<GroupOffsets> changes() {
-        return offsets.take(false, topic -> 2);
+        return List.copyOf(offsets.take(false, topic -> 2));
     }
 
     @ParameterizedTest
     @CsvSource({"false, -1, 3", "false, 20, 3", "true, -1, 0", "true, 20, 3"})
     void aTransactionalGroupGetsAPlainOffsetOnlyFromTheLog(boolean transactional, long logOffset, long expected) {
         offsets.onInherited(
-                new Write(new CutOffsets.Key("g", new PartitionName("t", 1)), position(1), 10), transactional);
+                new Write(new GroupPartition("g", new PartitionName("t", 1)), position(1), 10), transactional);
         offsets.onAdmitted(new Write(KEY, position(3), logOffset));
         assertThat(offsets.offset(KEY)).isEqualTo(expected);
     }

@@ -148,10 +148,10 @@ class CutTrackerTest {
         prepare("id", OUT);
         commitOffset("g", offset(50), false);
         round(false);
-        assertThat(settle().orElseThrow().offsets()).isEqualTo(at(1, false));
+        assertThat(settle().orElseThrow().offsets()).containsExactlyElementsOf(at(1, false));
 
         complete("id");
-        assertThat(settle().orElseThrow().offsets()).isEqualTo(at(50, false));
+        assertThat(settle().orElseThrow().offsets()).containsExactlyElementsOf(at(50, false));
     }
 
     @Test
@@ -168,7 +168,7 @@ class CutTrackerTest {
 
         offsetsMarker(true);
         complete("id");
-        assertThat(settle().orElseThrow().offsets()).isEqualTo(at(50, true));
+        assertThat(settle().orElseThrow().offsets()).containsExactlyElementsOf(at(50, true));
         assertThat(tracker.sourceStarts().applyAsLong(IN)).isEqualTo(50);
     }
 
@@ -194,7 +194,7 @@ class CutTrackerTest {
         settle();
         ends.put(IN, 101L);
 
-        assertThat(settle().orElseThrow().offsets()).isEqualTo(at(101, true));
+        assertThat(settle().orElseThrow().offsets()).containsExactlyElementsOf(at(101, true));
     }
 
     @Test
@@ -213,11 +213,11 @@ class CutTrackerTest {
         next(OUT);
         commitOffset("g", offset(50), false);
         ProvenCut held = settle().orElseThrow();
-        assertThat(held.offsets()).isEqualTo(at(1, false));
+        assertThat(held.offsets()).containsExactlyElementsOf(at(1, false));
         assertThat(held.atMs()).isEqualTo(atMs);
 
         paused = null;
-        assertThat(settle().orElseThrow().offsets()).isEqualTo(at(50, false));
+        assertThat(settle().orElseThrow().offsets()).containsExactlyElementsOf(at(50, false));
     }
 
     @Test
@@ -338,6 +338,6 @@ class CutTrackerTest {
         ends.put(OUT, 3L);
         scan(OUT, List.of(), 1);
         assertThat(tracker.advance(true)).isEmpty();
-        assertThat(tracker.takeCut(true).orElseThrow().offsets()).isEqualTo(at(10, true));
+        assertThat(tracker.takeCut(true).orElseThrow().offsets()).containsExactlyElementsOf(at(10, true));
     }
 }

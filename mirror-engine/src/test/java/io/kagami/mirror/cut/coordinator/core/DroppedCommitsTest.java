@@ -3,6 +3,7 @@ package io.kagami.mirror.cut.coordinator.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.packed.GroupPartition;
 import io.kagami.mirror.cut.core.TopicStanding.Place;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;
@@ -201,7 +202,7 @@ class DroppedCommitsTest extends Script {
     @Test
     void theDeletionOfAnOffsetIsNoLostInput() {
         delete(A);
-        CutOffsets.Key key = new CutOffsets.Key("g", A);
+        GroupPartition key = new GroupPartition("g", A);
         assertThat(new DroppedCommits(topics).isLost(new CutOffsets.Write(key, position(1), 0)))
                 .isTrue();
         assertThat(new DroppedCommits(topics).isLost(new CutOffsets.Write(key, null, 0)))

@@ -69,6 +69,6 @@ class GroupAccessTest extends Script {
         tracker.onRefetched("fresh", Map.of(), Set.of());
         assertCurrent();
         assertThat(List.of(offset("fresh", A), offset("fresh", B))).isEqualTo(List.of(0L, 1L));
-        assertThat(tracker.size()).isEqualTo(4);
+        assertThat(tracker.size()).isEqualTo(5);
     }
 }

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.mirror.ports.InternalRecords.StateRecord;
 import io.kagami.mirror.ports.InternalRecords.Step;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -45,7 +44,7 @@ class MarkerChainTest {
                 0,
                 Map.of(log.at(), new SourceEnds.End(1, logEnd)),
                 Map.of(0, new SourceEnds.Bracket(2, statesBefore, -1, -1, statesAfter)));
-        anchors.add(new Barrier(anchors.size(), 0, 0, ends, List.of(log), new HashMap<>(), 0));
+        anchors.add(new Barrier(anchors.size(), 0, 0, ends, List.of(log), new Writes(), 0));
     }
 
     private boolean resolve(boolean fromStart) {

@@ -1,0 +1,73 @@
+package io.kagami.broker.mirror.state;
+
+import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.mirror.core.StateTable;
+import io.kagami.broker.mirror.core.StoreKey;
+import io.kagami.broker.partition.shard.CoordinatorMemory;
+import io.kagami.mirror.core.packed.OffsetMap;
+import io.kagami.mirror.core.packed.PackedMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.common.TopicPartition;
+
+/**
+ * Counts the heap that synced offsets take outside their groups. The store's own tables know their size, and those of the mirror's coordinator have the
+ * same entries.
+ */
+final class SyncedFootprint {
+    /** The coordinator's copy of the offsets, their ages, the times of their last commits, and the keys of the covered offsets and the cut's tracker. */
+    private static final int TABLES_LIKE_THE_COPY = 5;
+    /** What a round and the cut know about a group. */
+    private static final int BYTES_PER_GROUP = 200;
+    /** The covered offsets and the cut each have a failover row for every group and topic. */
+    private static final int ROWS_PER_GROUP_AND_TOPIC = 2;
+    /** What these rows and their copies are going to take for an offset, for a group and topic, and for each character of the group's ID. */
+    private static final int EXPECTED_PER_OFFSET = 30;
+
+    private static final int EXPECTED_PER_GROUP_AND_TOPIC = 30;
+    private static final int EXPECTED_PER_CHARACTER = 3;
+
+    private SyncedFootprint() {}
+
+    /**
+     * For {@link CoordinatorMemory#settleMirrors}.
+     *
+     * @param tables of the shards that this node leads
+     * @param copies by mirror
+     */
+    static Map<TopicPartition, Long> byShard(
+            ClusterImage image,
+            String topic,
+            Map<Integer, StateTable> tables,
+            Map<String, OffsetMap<StoreKey.OfSynced, ?, Long>> copies) {
+        Map<TopicPartition, Long> bytes = new HashMap<>();
+        tables.forEach((shard, table) -> bytes.put(
+                new TopicPartition(topic, shard),
+                of(
+                        table,
+                        copies.entrySet().stream()
+                                .filter(mirror -> image.coordinatorShardNumber(mirror.getKey()) == shard)
+                                .<OffsetMap<?, ?, ?>>map(Map.Entry::getValue)
+                                .toList())));
+        return bytes;
+    }
+
+    /** The failover rows follow their offsets only after a round, so the missing ones count from the start. */
+    private static long of(StateTable table, List<OffsetMap<?, ?, ?>> copies) {
+        PackedMap<?, ?> rows = table.failoverRows();
+        // The coordinator has the cut's rows once more, and the values of all rows under shorter keys.
+        long bytes = table.synced().bytes() + rows.bytes() * 3 / 2 + rows.valueBytes();
+        long expectedRows = 0;
+        long expectedBytes = 0;
+        for (OffsetMap<?, ?, ?> copy : copies) {
+            bytes += TABLES_LIKE_THE_COPY * copy.bytes() + (long) BYTES_PER_GROUP * copy.groupCount();
+            expectedRows += (long) ROWS_PER_GROUP_AND_TOPIC * copy.rowCount();
+            expectedBytes += (long) EXPECTED_PER_OFFSET * copy.size()
+                    + (long) EXPECTED_PER_GROUP_AND_TOPIC * copy.rowCount()
+                    + EXPECTED_PER_CHARACTER * copy.rowCharacters();
+        }
+        long missingRows = Math.max(0, expectedRows - rows.size());
+        return bytes + (missingRows == 0 ? 0 : (long) ((double) missingRows / expectedRows * expectedBytes));
+    }
+}
