@@ -22,8 +22,16 @@ public final class HeapPlan {
     public static final long HEAP_BYTES_PER_REPLICA = 16 << 10;
 
     private static final long HEAP_BYTES_PER_SEGMENT = 4 << 10;
-    private static final long IDLE_REPLICA_BYTES = 8 << 10;
+    /** Without its segments, and with a topic of its own. */
+    private static final long IDLE_REPLICA_BYTES = 3_584;
+    /** On a node that leads the partition and coordinates its mirror, with a cut. */
+    private static final long MIRRORED_PARTITION_BYTES = 9 << 10;
+
     private static final long CLOSED_SEGMENT_BYTES = 1 << 10;
+    /** What a segment adds while its files are open. The usual limits on files allow the next number of those. */
+    private static final long OPEN_FILES_BYTES = 1 << 10;
+
+    private static final long OPEN_SEGMENTS_MAX = 1 << 16;
     private static final long REQUEST_BYTES_MIN = 16 << 20;
     private static final long REQUEST_BYTES_MAX = 128 << 20;
     private static final long SETTINGS_BYTES_MIN = 8 << 20;
@@ -33,7 +41,7 @@ public final class HeapPlan {
     private static final long BYTES_MAX = 1L << 56;
 
     public enum Part {
-        /** Groups, offsets and transactional IDs, with the reserve above their limit. */
+        /** Groups, offsets, the mirrors' copies of those, and transactional IDs, with the reserve above their limit. */
         COORDINATORS,
         PRODUCERS,
         /** Working memory, which is also the most that one batch may decompress to. */
@@ -42,7 +50,7 @@ public final class HeapPlan {
         PRODUCER_SNAPSHOTS,
         /** The offset maps of all cleaner threads. */
         CLEANER,
-        /** Replicas and segments. */
+        /** Replicas, segments, and what the mirrors keep for each partition. */
         LOGS;
 
         public String label() {
@@ -99,7 +107,7 @@ public final class HeapPlan {
                 REQUEST_BYTES_MIN, Math.min(BYTES_MAX, Runtime.getRuntime().maxMemory()) / 8);
     }
 
-    /** The most heap that the consistent cut of one mirror may take. It is usually tiny, so no share is set aside for it. */
+    /** The most heap of one mirror's consistent cut. Its offsets also count towards {@link Part#COORDINATORS}, and the rest is usually tiny, so it has no share. */
     public static long cutBytes() {
         return Runtime.getRuntime().maxMemory() / 8;
     }
@@ -128,9 +136,12 @@ public final class HeapPlan {
         return limitBytes / 4;
     }
 
-    /** The estimate to compare with the share of {@link Part#LOGS}. */
-    public static long logBytes(long replicas, long segments) {
-        return replicas * IDLE_REPLICA_BYTES + segments * CLOSED_SEGMENT_BYTES;
+    /** The estimate to compare with the share of {@link Part#LOGS}. Any of the node's replicas may be one of the cluster's mirrored partitions. */
+    public static long logBytes(long replicas, long segments, long mirroredPartitions) {
+        return replicas * IDLE_REPLICA_BYTES
+                + Math.min(replicas, mirroredPartitions) * MIRRORED_PARTITION_BYTES
+                + segments * CLOSED_SEGMENT_BYTES
+                + Math.min(segments, OPEN_SEGMENTS_MAX) * OPEN_FILES_BYTES;
     }
 
     /** The cleaner's size is a dynamic config. The other limits are fixed by then, so the difference goes to or comes from the logs. */

@@ -1,6 +1,7 @@
 package io.kagami.broker.network.check;
 
 import io.kagami.broker.metadata.Cluster;
+import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.network.SocketServer;
 import io.kagami.broker.network.check.Usage.Resource;
 import io.kagami.broker.node.HeapPlan;
@@ -53,7 +54,11 @@ public final class NodeCapacity {
 
     public List<Usage> usages() {
         long replicas = cluster.image().topicIndex().replicasOn(cluster.nodeId());
-        List<Usage> usages = new ArrayList<>(ofLogs(heap(), replicas, segments.getAsLong()));
+        long mirrored = cluster.image().topics().values().stream()
+                .filter(topic -> topic.mirror() != null)
+                .mapToLong(TopicImage::partitions)
+                .sum();
+        List<Usage> usages = new ArrayList<>(ofLogs(heap(), replicas, segments.getAsLong(), mirrored));
         usages.add(new Usage(Resource.PRODUCERS, ProducerMemory.PROCESS.used(), ProducerMemory.PROCESS.limit()));
         usages.add(new Usage(Resource.FILES, server.descriptors(), server.descriptorsMax()));
         usages.add(new Usage(
@@ -65,13 +70,13 @@ public final class NodeCapacity {
         return usages;
     }
 
-    static List<Usage> ofLogs(HeapPlan plan, long replicas, long segments) {
+    static List<Usage> ofLogs(HeapPlan plan, long replicas, long segments, long mirrored) {
         return List.of(
                 plan.isOvercommitted()
                         ? new Usage(Resource.HEAP, plan.committedBytes(), plan.heapBytes())
                         : new Usage(
                                 Resource.LOG_HEAP,
-                                HeapPlan.logBytes(replicas, segments),
+                                HeapPlan.logBytes(replicas, segments, mirrored),
                                 plan.bytes(HeapPlan.Part.LOGS)),
                 new Usage(Resource.REPLICAS, replicas, plan.replicasMax()),
                 new Usage(Resource.SEGMENTS, segments, (long) (plan.segmentsMax() * Disk.CROWDED)));

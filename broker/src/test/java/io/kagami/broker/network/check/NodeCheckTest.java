@@ -118,16 +118,20 @@ class NodeCheckTest {
 
     @ParameterizedTest
     @CsvSource({
-        "0, 16000, 16000, ''",
-        "0, 17000, 17000, LOG_HEAP_NEAR_LIMIT",
-        "0, 53000, 53000, LOG_HEAP_NEAR_LIMIT REPLICAS_NEAR_LIMIT",
-        "0, 100, 105000, SEGMENTS_NEAR_LIMIT",
-        "700, 1, 1, HEAP_OVERCOMMITTED"
+        "0, 27000, 27000, 0, ''",
+        "0, 28000, 28000, 0, LOG_HEAP_NEAR_LIMIT",
+        "0, 10000, 10000, 90000, ''",
+        "0, 11000, 11000, 11000, LOG_HEAP_NEAR_LIMIT",
+        "0, 53000, 53000, 0, LOG_HEAP_NEAR_LIMIT REPLICAS_NEAR_LIMIT",
+        "0, 100, 84000, 0, ''",
+        "0, 100, 105000, 0, LOG_HEAP_NEAR_LIMIT SEGMENTS_NEAR_LIMIT",
+        "700, 1, 1, 0, HEAP_OVERCOMMITTED"
     })
-    void logsAreMeasuredAgainstTheHeapPlan(long coordinatorMib, long replicas, long segments, String codes) {
+    void logsAreMeasuredAgainstTheHeapPlan(
+            long coordinatorMib, long replicas, long segments, long mirrored, String codes) {
         HeapPlan plan = HeapPlan.of(1 << 30, coordinatorMib << 20, HeapPlan.AUTOMATIC);
 
-        assertThat(NodeCapacity.ofLogs(plan, replicas, segments).stream()
+        assertThat(NodeCapacity.ofLogs(plan, replicas, segments, mirrored).stream()
                         .flatMap(usage -> usage.finding().stream())
                         .map(found -> found.notice().code())
                         .collect(Collectors.joining(" ")))
