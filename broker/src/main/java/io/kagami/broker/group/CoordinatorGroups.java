@@ -6,6 +6,7 @@ import io.kagami.broker.group.core.offsets.OffsetRetention;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.network.api.ShardUnavailable;
+import io.kagami.broker.partition.shard.CoordinatorMemory;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups.Arrival;
@@ -285,6 +286,10 @@ public final class CoordinatorGroups {
                                 OffsetDeleteResponseData.class,
                                 (shard, token, now) -> shard.onMirrorExpiry(token, group, released, host.settledMs())))
                 .thenAccept(CoordinatorGroups::requireSuccess);
+    }
+
+    public CoordinatorMemory memory() {
+        return coordinator.memory();
     }
 
     public Retention retention() {
