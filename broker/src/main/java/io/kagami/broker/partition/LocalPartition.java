@@ -753,6 +753,7 @@ final class LocalPartition implements Replica {
         applyPendingTruncation(image.mirroring());
         role.follow(image, minIsr, offline ? null : log.view());
         wakeAll();
+        upkeep(PartitionLog::renewResumePoint); // Before the loop truncates the next log of a failover.
     }
 
     static Mode modeOf(PartitionImage image) {

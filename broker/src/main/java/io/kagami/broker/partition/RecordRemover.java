@@ -171,8 +171,8 @@ public final class RecordRemover {
         }
         partition.role().replaced(partition.view());
         report(Level.INFO, removal.reason(), extent);
-        // Last, because the replica must not show its old watermarks beside the shorter log meanwhile.
-        partition.log().renewResumePoint();
+        // It waits for the disk, so the replica must first finish its change of state.
+        partition.queueUpkeep(PartitionLog::renewResumePoint);
     }
 
     /** Replaces the log by the partition's offloaded range, which is committed. */
