@@ -2,6 +2,7 @@ package io.kagami.log;
 
 import io.kagami.log.clean.Pace;
 import io.kagami.log.disk.Disk;
+import io.kagami.log.disk.DiskSpace;
 import io.kagami.log.disk.DiskWatch;
 import io.kagami.log.disk.FileCheck;
 import io.kagami.log.disk.FileDisk;
@@ -542,6 +543,10 @@ public final class LogDirectories implements LogDirectory {
         }
         slot.reason = null;
         LOG.atInfo().addKeyValue("directory", slot.path).log("Data directory is online again");
+    }
+
+    public DiskSpace space(Path directory) {
+        return disk.space(directory);
     }
 
     @Override

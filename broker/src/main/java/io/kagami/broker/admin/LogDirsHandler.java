@@ -10,10 +10,8 @@ import io.kagami.log.LogDirectory;
 import io.kagami.log.LogMoves;
 import io.kagami.log.LogName;
 import io.kagami.log.PartitionLog;
+import io.kagami.log.disk.DiskSpace;
 import io.kagami.protocol.Request;
-import java.io.IOException;
-import java.nio.file.FileStore;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -179,17 +177,16 @@ public final class LogDirsHandler implements Handler {
             return log -> true;
         }
         Map<String, Set<Integer>> named = new HashMap<>();
-        body.topics().forEach(topic -> named.computeIfAbsent(topic.topic(), name -> new HashSet<>())
-                .addAll(topic.partitions()));
+        body.topics()
+                .forEach(topic -> named.computeIfAbsent(topic.topic(), name -> new HashSet<>())
+                        .addAll(topic.partitions()));
         return log -> named.getOrDefault(log.topic(), Set.of()).contains(log.partition());
     }
 
-    private static void room(Path directory, DescribeLogDirsResult row) {
-        try {
-            FileStore disk = Files.getFileStore(directory);
-            row.setTotalBytes(disk.getTotalSpace()).setUsableBytes(disk.getUsableSpace());
-        } catch (IOException e) {
-            row.setTotalBytes(-1).setUsableBytes(-1);
-        }
+    /** From the last measurement, which is made in the background. */
+    private void room(Path directory, DescribeLogDirsResult row) {
+        DiskSpace.Usage usage = logs.space(directory).usage();
+        boolean known = usage.capacityBytes() > 0;
+        row.setTotalBytes(known ? usage.capacityBytes() : -1).setUsableBytes(known ? usage.freeBytes() : -1);
     }
 }
