@@ -194,6 +194,10 @@ public final class Segment {
         return integrity;
     }
 
+    public SegmentPages pages() {
+        return files;
+    }
+
     void ifAttached(DiskAction action) throws IOException {
         files.ifAttached(action);
     }
@@ -524,10 +528,15 @@ public final class Segment {
      * @return a scan that stands on the batch, or null when there is none
      */
     public BatchScan find(long offset, int limit, ByteBuffer window) throws IOException {
+        return find(offset, limit, window, ScanStart.SEGMENT);
+    }
+
+    /** The same for an offset that does not lie before the start. */
+    public BatchScan find(long offset, int limit, ByteBuffer window, ScanStart start) throws IOException {
         BatchScan scan;
         files.requireLease();
         try {
-            scan = scanFrom(offsets.entryAtOrBelow(offset), 0, limit, window);
+            scan = scanFrom(offsets.entryAtOrBelow(offset, start.entry()), start.position(), limit, window);
         } finally {
             release();
         }
@@ -542,7 +551,17 @@ public final class Segment {
 
     /** Stands before an indexed batch that lies wholly below the offset, or at the start. Needs a lease. */
     BatchScan scanBelow(long offset, int limit, ByteBuffer window) throws IOException {
-        return scanFrom(offsets.entryAtOrBelow(offset - 1), 0, limit, window);
+        return scanBelow(offset, limit, window, ScanStart.SEGMENT);
+    }
+
+    BatchScan scanBelow(long offset, int limit, ByteBuffer window, ScanStart start) throws IOException {
+        return scanFrom(offsets.entryAtOrBelow(offset - 1, start.entry()), start.position(), limit, window);
+    }
+
+    /** A position by which the batches that start below the offset have ended, from the index alone. Needs a lease. */
+    public int above(long offset) {
+        int entry = offsets.entryAtOrBelow(offset) + 2;
+        return entry < offsets.count() ? offsets.position(entry) : size;
     }
 
     /** Behind the last batch that lies wholly below the offset; the base offset when there is none. */
@@ -610,11 +629,12 @@ public final class Segment {
      * End position of the whole batches from {@code from} on that start below {@code upperOffset} and fit in {@code bytesMax};
      * {@code from} itself when not even the first does.
      */
-    public int endOfRange(int from, long upperOffset, int bytesMax, int limit, ByteBuffer window) throws IOException {
+    public int endOfRange(int from, long upperOffset, int bytesMax, int limit, ByteBuffer window, ScanStart start)
+            throws IOException {
         long furthest = Math.min((long) from + bytesMax, limit);
-        int known = offsets.entryAtOrBelowPosition(furthest);
+        int known = offsets.entryAtOrBelowPosition(furthest, start.entry());
         if (upperOffset != Long.MAX_VALUE) {
-            known = Math.min(known, offsets.entryAtOrBelow(upperOffset));
+            known = Math.min(known, offsets.entryAtOrBelow(upperOffset, start.entry()));
         }
         BatchScan scan = scanFrom(known, from, limit, window);
         while (scan.next()) {
@@ -627,8 +647,8 @@ public final class Segment {
     }
 
     /** The offset after the whole batches between two positions. Needs a lease. */
-    public long endOffsetOf(int from, int to, ByteBuffer window) throws IOException {
-        BatchScan scan = scanFrom(offsets.entryAtOrBelowPosition(to - 1L), from, to, window);
+    public long endOffsetOf(int from, int to, ByteBuffer window, ScanStart start) throws IOException {
+        BatchScan scan = scanFrom(offsets.entryAtOrBelowPosition(to - 1L, start.entry()), from, to, window);
         long end = baseOffset;
         while (scan.next()) {
             end = Math.max(end, scan.lastOffset() + 1);
