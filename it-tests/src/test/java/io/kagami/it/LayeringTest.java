@@ -143,9 +143,10 @@ class LayeringTest {
 
     @Test
     void everyModuleIsLookedAt() {
-        assertThat(EDGES.keySet()).allSatisfy(root -> assertThat(MAIN.stream().filter(c -> inside(c, root)))
-                .as("classes of %s", root)
-                .isNotEmpty());
+        assertThat(EDGES.keySet())
+                .allSatisfy(root -> assertThat(MAIN.stream().filter(c -> inside(c, root)))
+                        .as("classes of %s", root)
+                        .isNotEmpty());
         assertThat(MAIN.stream().filter(c -> EDGES.keySet().stream().noneMatch(root -> inside(c, root))))
                 .as("classes outside every module's root package")
                 .isEmpty();
@@ -159,13 +160,15 @@ class LayeringTest {
                     .filter(other -> !other.equals(root) && !allowed.contains(other))
                     .map(other -> other + "..")
                     .toArray(String[]::new);
-            tests.add(DynamicTest.dynamicTest(root, () -> noClasses()
-                    .that()
-                    .resideInAPackage(root + "..")
-                    .should()
-                    .dependOnClassesThat()
-                    .resideInAnyPackage(forbidden)
-                    .check(MAIN)));
+            tests.add(DynamicTest.dynamicTest(
+                    root,
+                    () -> noClasses()
+                            .that()
+                            .resideInAPackage(root + "..")
+                            .should()
+                            .dependOnClassesThat()
+                            .resideInAnyPackage(forbidden)
+                            .check(MAIN)));
         });
         return tests;
     }
@@ -341,8 +344,9 @@ class LayeringTest {
     @Test
     void chronicleIsSeenByFileMappingOnly() {
         noClasses()
-                .that(describe("are not FileMapping", c -> !c.getFullName()
-                        .matches("io\\.kagami\\.log\\.disk\\.FileMapping(\\$.*)?")))
+                .that(describe(
+                        "are not FileMapping",
+                        c -> !c.getFullName().matches("io\\.kagami\\.log\\.disk\\.FileMapping(\\$.*)?")))
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage("net.openhft..")
@@ -740,8 +744,7 @@ class LayeringTest {
                         isView(access.getTargetOwner()) && access.getName().matches("read([A-Z].*)?|batchAtOrAfter"))
                 .map(access -> access.getOriginOwner().getName().replaceAll(".*[.]|[$].*", ""));
 
-        assertThat(readers)
-                .containsOnly("LogReader", "FetchReader", "FollowerReader", "ShareReader", "TimeLookup", "LogRepair");
+        assertThat(readers).containsOnly("LogReader", "LogLoad", "FollowerReader", "TimeLookup", "LogRepair");
     }
 
     private static boolean isView(JavaClass c) {

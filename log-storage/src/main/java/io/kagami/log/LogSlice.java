@@ -4,7 +4,6 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.util.Optional;
 
 /**
  * Whole batches of one segment file, plus a lease that keeps the file open and readable until {@link #close()},
@@ -35,14 +34,6 @@ public interface LogSlice extends AutoCloseable {
             }
         }
         return bytes.flip();
-    }
-
-    /**
-     * A task that verifies about as many bytes after this slice, so that the next {@link LogView#readForConsumer} need not wait for that. It never
-     * throws, and may run after the slice is closed. Empty if those bytes need no verification.
-     */
-    default Optional<Runnable> readAhead() {
-        return Optional.empty();
     }
 
     /** Another lease on the same bytes. */

@@ -3,12 +3,15 @@ package io.kagami.log;
 import io.kagami.log.clean.core.SegmentFacts;
 import io.kagami.log.core.EpochHistory;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.Executor;
 
 /**
- * An immutable picture of one log, replaced at every change by the writer; any thread may use it and never waits.
+ * An immutable picture of one log, replaced at every change by the writer; any thread may use it, and never waits for the writer.
+ * A network thread must not wait for the disk either, so it reads only through {@link #fetches}.
  * Offsets are as in Kafka: start inclusive, end, high watermark and last stable offset exclusive. Every method that reads a segment throws
  * {@link StaleViewException} if that segment was deleted or closed after the view was taken. Every method whose result depends on evicted batches asks the {@link RemoteLog}, and may throw
  * {@link NotLocalException}. Only fetches read batches here; all other code uses a {@link LogReader}.
@@ -69,6 +72,12 @@ public interface LogView {
      * @throws StorageFault when the disk fails, or the first batch is damaged; batches from before the last checkpoint are verified
      */
     Optional<LogSlice> read(long offset, long upperOffset, int bytesMax, boolean atLeastOne);
+
+    /** @param closer runs what may wait for the disk when a slice is closed */
+    LogFetches fetches(Executor closer);
+
+    /** The log directory, whose disk a read needs. */
+    Path logDirectory();
 
     /**
      * Where the log ends when it is truncated to the offset: behind the last batch that lies wholly below it.

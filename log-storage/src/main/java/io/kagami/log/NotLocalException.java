@@ -7,7 +7,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /**
- * The records exist, but are neither on this disk nor cached. This is neither a {@link StorageFault} nor an offset out of range, so that no caller
+ * The records exist, but are not at hand: they are neither on this disk nor cached, or another thread is reading them from the disk. This is neither a {@link StorageFault} nor an offset out of range, so that no caller
  * takes it for damage or for a deletion.
  */
 public final class NotLocalException extends RuntimeException {
@@ -24,6 +24,11 @@ public final class NotLocalException extends RuntimeException {
     /** @param download completes within a bounded time; repeated reads then make progress, or fail without a download */
     public static NotLocalException downloading(CompletionStage<?> download) {
         return new NotLocalException("the records are being read from the bucket", null, download);
+    }
+
+    /** As {@link #downloading}, for a thread that must not wait for the disk. The read lasts as long as the disk hangs. */
+    public static NotLocalException loading(CompletionStage<?> read) {
+        return new NotLocalException("the records are being read from the disk", null, read);
     }
 
     /** @param cause may be null */

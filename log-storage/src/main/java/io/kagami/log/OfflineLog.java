@@ -8,6 +8,7 @@ import io.kagami.log.core.EpochHistory;
 import io.kagami.log.core.ProducerEntry;
 import io.kagami.log.core.ProducerTable;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -196,6 +197,16 @@ final class OfflineLog implements PartitionLog, LogView {
     @Override
     public long sizeInBytes() {
         return 0;
+    }
+
+    @Override
+    public LogFetches fetches(Executor closer) {
+        throw refusal();
+    }
+
+    @Override
+    public Path logDirectory() {
+        throw refusal();
     }
 
     @Override

@@ -1,36 +1,29 @@
 package io.kagami.log;
 
-import io.kagami.log.segment.Segment;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
-import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** A range of one segment file and one lease on the segment. */
 final class SegmentSlice implements LogSlice {
-    private static final Logger LOG = LoggerFactory.getLogger(SegmentSlice.class);
-
-    private final Segment segment;
+    private final SegmentRange range;
+    private final Executor closer;
     private final FileChannel channel;
-    private final long position;
-    private final int sizeInBytes;
-    private final long firstBatchOffset;
     private final AtomicBoolean closed = new AtomicBoolean();
 
-    /** Takes over a lease that the caller holds. */
-    SegmentSlice(Segment segment, long position, int sizeInBytes, long firstBatchOffset) {
-        this.segment = segment;
-        this.channel = segment.channel();
-        this.position = position;
-        this.sizeInBytes = sizeInBytes;
-        this.firstBatchOffset = firstBatchOffset;
+    /**
+     * Takes over a lease that the caller holds.
+     *
+     * @param closer closes the files if this is the last lease on a deleted segment
+     */
+    SegmentSlice(SegmentRange range, Executor closer) {
+        this.range = range;
+        this.closer = closer;
+        this.channel = range.segment().channel();
     }
 
-    Segment segment() {
-        return segment;
+    SegmentRange range() {
+        return range;
     }
 
     @Override
@@ -40,54 +33,31 @@ final class SegmentSlice implements LogSlice {
 
     @Override
     public long position() {
-        return position;
+        return range.from();
     }
 
     @Override
     public int sizeInBytes() {
-        return sizeInBytes;
+        return range.sizeInBytes();
     }
 
     @Override
     public long firstBatchOffset() {
-        return firstBatchOffset;
-    }
-
-    @Override
-    public Optional<Runnable> readAhead() {
-        int end = (int) position + sizeInBytes;
-        if (!segment.integrity().isCold(end)) {
-            return Optional.empty();
-        }
-        return Optional.of(() -> {
-            try {
-                segment.integrity().readAhead(end, sizeInBytes);
-            } catch (IOException e) {
-                LOG.atDebug()
-                        .addKeyValue("segment", segment.path())
-                        .setCause(e)
-                        .log("A read-ahead has failed; the next fetch reports the cause if it persists");
-            }
-        });
+        return range.firstBatchOffset();
     }
 
     @Override
     public LogSlice retain() {
-        if (closed.get() || !segment.retainIfOpen()) {
-            throw new IllegalStateException("slice of " + segment.path() + " is closed already");
+        if (closed.get()) {
+            throw new IllegalStateException("slice of " + range.segment().path() + " is closed already");
         }
-        return new SegmentSlice(segment, position, sizeInBytes, firstBatchOffset);
+        return range.lease(closer);
     }
 
     @Override
     public void close() {
-        if (!closed.compareAndSet(false, true)) {
-            return;
-        }
-        try {
-            segment.release();
-        } catch (IOException e) {
-            throw new UncheckedIOException("closing " + segment.path(), e);
+        if (closed.compareAndSet(false, true)) {
+            range.segment().pages().releaseOn(closer);
         }
     }
 }

@@ -8,10 +8,12 @@ import io.kagami.log.core.EpochHistory;
 import io.kagami.log.core.ProducerSnapshot;
 import io.kagami.log.core.ProducerTable;
 import io.kagami.log.core.ProducerTable.Aborted;
+import io.kagami.log.disk.DiskWatch;
 import io.kagami.log.disk.FileReason;
 import io.kagami.log.segment.AbortedSearch;
 import io.kagami.log.segment.BatchScan;
 import io.kagami.log.segment.Damage;
+import io.kagami.log.segment.ScanStart;
 import io.kagami.log.segment.Segment;
 import io.kagami.log.segment.SegmentGone;
 import io.kagami.log.segment.SegmentIntegrity;
@@ -19,11 +21,13 @@ import io.kagami.log.segment.SegmentList;
 import io.kagami.log.segment.TimeMark;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.Executor;
 
 /**
  * What one state of the log looks like to readers. Takes a lease on a segment for as long as it looks into it. When a truncation
@@ -35,7 +39,7 @@ final class SegmentedView implements LogView {
             ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(4096));
 
     /** The batches whose CRCs a read checks. Cold ones are from before the last checkpoint. */
-    private enum Check {
+    enum Check {
         ALL,
         COLD,
         /** Each cold batch once between two checkpoints. */
@@ -337,15 +341,8 @@ final class SegmentedView implements LogView {
             bytes += limit(i);
         }
         Segment segment = segments.get(first);
-        lease(segment);
-        try {
-            BatchScan found = segment.find(from, limit(first), WINDOW.get());
-            return found == null ? bytes : bytes + limit(first) - found.position();
-        } catch (IOException | InternalError e) {
-            throw failed(segment, e);
-        } finally {
-            release(segment);
-        }
+        BatchScan found = withLease(segment, () -> segment.find(from, limit(first), WINDOW.get()));
+        return found == null ? bytes : bytes + limit(first) - found.position();
     }
 
     @Override
@@ -423,7 +420,7 @@ final class SegmentedView implements LogView {
     }
 
     /** Ends a read before the next pending range, because a client would skip its placeholders. */
-    private long belowDamage(long offset, long upperOffset) {
+    long belowDamage(long offset, long upperOffset) {
         long upper = upperOffset;
         for (int i = 0; i < damage.size(); i++) {
             DamagedRange range = damage.get(i);
@@ -443,12 +440,32 @@ final class SegmentedView implements LogView {
         return new StorageFault(text, new Damage(text));
     }
 
-    private Optional<LogSlice> read(long offset, long upperOffset, int bytesMax, boolean atLeastOne, Check check) {
+    @Override
+    public LogFetches fetches(Executor closer) {
+        return new LogFetches(this, closer);
+    }
+
+    @Override
+    public Path logDirectory() {
+        return segments.last().path().getParent().getParent();
+    }
+
+    /** Whether the log has offsets from this one up to the upper one. Throws if it lies outside the log. */
+    boolean hasOffsets(long offset, long upperOffset) {
         if (offset < startOffset || offset > endOffset) {
             throw new IllegalArgumentException(
                     "offset " + offset + " of " + name + " is not in [" + startOffset + ", " + endOffset + "]");
         }
-        if (offset >= Math.min(upperOffset, endOffset)) {
+        return offset < Math.min(upperOffset, endOffset);
+    }
+
+    /** Whether batches from the {@link RemoteLog} are within the limits of a read. */
+    static boolean fits(LogSlice found, long upperOffset, int bytesMax, boolean atLeastOne) {
+        return found.firstBatchOffset() < upperOffset && (atLeastOne || found.sizeInBytes() <= bytesMax);
+    }
+
+    private Optional<LogSlice> read(long offset, long upperOffset, int bytesMax, boolean atLeastOne, Check check) {
+        if (!hasOffsets(offset, upperOffset)) {
             return Optional.empty();
         }
         if (!isLocalFrom(offset)) {
@@ -457,7 +474,7 @@ final class SegmentedView implements LogView {
             if (found == null) {
                 return read(evicted.endOffset(), upperOffset, bytesMax, atLeastOne, check);
             }
-            if (found.firstBatchOffset() < upperOffset && (atLeastOne || found.sizeInBytes() <= bytesMax)) {
+            if (fits(found, upperOffset, bytesMax, atLeastOne)) {
                 return Optional.of(found);
             }
             found.close();
@@ -469,40 +486,68 @@ final class SegmentedView implements LogView {
                 return Optional.empty();
             }
             lease(segment);
-            boolean kept = false;
             try {
-                int limit = limit(i);
-                BatchScan found = segment.find(offset, limit, WINDOW.get());
-                if (found == null) {
-                    verify(i, offset, Long.MAX_VALUE, limit, limit, check);
-                    continue;
+                SegmentRange range = find(i, offset, upperOffset, bytesMax, atLeastOne, check, ScanStart.SEGMENT);
+                if (range != null) {
+                    return range.isEmpty() ? Optional.empty() : Optional.of(range.lease(Runnable::run));
                 }
-                long base = found.baseOffset();
-                int from = (int) found.position();
-                if (base >= upperOffset) {
-                    verify(i, offset, base, from, from + found.sizeInBytes(), check);
-                    return Optional.empty();
-                }
-                int bytes = sizeOfSlice(i, found, limit, upperOffset, bytesMax, atLeastOne);
-                if (bytes == 0) {
-                    return Optional.empty();
-                }
-                int to = verify(i, offset, base, from, from + bytes, check);
-                kept = true;
-                return Optional.of(new SegmentSlice(segment, from, to - from, base));
-            } catch (IOException | InternalError e) {
-                throw failed(segment, e);
             } finally {
-                if (!kept) {
-                    release(segment);
-                }
+                release(segment);
             }
         }
         return Optional.empty();
     }
 
+    /** What a read gets from a segment that the caller has leased; null if its batches all end below the offset. */
+    SegmentRange find(
+            int index, long offset, long upperOffset, int bytesMax, boolean atLeastOne, Check check, ScanStart start) {
+        Segment segment = segments.get(index);
+        try {
+            int limit = limit(index);
+            BatchScan found = segment.find(offset, limit, WINDOW.get(), start);
+            if (found == null) {
+                verify(index, offset, Long.MAX_VALUE, limit, limit, check, start);
+                return null;
+            }
+            long base = found.baseOffset();
+            int from = (int) found.position();
+            if (base >= upperOffset) {
+                verify(index, offset, base, from, from + found.sizeInBytes(), check, start);
+                return new SegmentRange(segment, from, from, base);
+            }
+            int bytes = sizeOfSlice(index, found, limit, upperOffset, bytesMax, atLeastOne, start);
+            int to = bytes == 0 ? from : verify(index, offset, base, from, from + bytes, check, start);
+            return new SegmentRange(segment, from, to, base);
+        } catch (IOException | InternalError e) {
+            throw failed(segment, e);
+        }
+    }
+
+    /** Whether this view has the batches that another one has found. A truncation, a compaction and a repair all replace the segment. */
+    boolean contains(SegmentRange range) {
+        int index = segments.floor(range.firstBatchOffset());
+        return segments.get(index) == range.segment() && range.to() <= limit(index);
+    }
+
+    /** The offset after the batches. Needs a lease. */
+    long endOffsetOf(SegmentRange range, ScanStart start) {
+        return withLease(
+                range.segment(), () -> range.segment().endOffsetOf(range.from(), range.to(), WINDOW.get(), start));
+    }
+
+    <T> T withLease(Segment segment, DiskWatch.Work<T, IOException> work) {
+        lease(segment);
+        try {
+            return work.run();
+        } catch (IOException | InternalError e) {
+            throw failed(segment, e);
+        } finally {
+            release(segment);
+        }
+    }
+
     /** Returns the position up to which the batches may be served. Recent ones are in the page cache, and are verified only after a gap. */
-    private int verify(int index, long offset, long firstBatchOffset, int from, int to, Check check)
+    private int verify(int index, long offset, long firstBatchOffset, int from, int to, Check check, ScanStart start)
             throws IOException {
         SegmentIntegrity segment = segments.get(index).integrity();
         boolean afterGap = firstBatchOffset > offset;
@@ -517,7 +562,8 @@ final class SegmentedView implements LogView {
                         afterGap,
                         Math.max(to, limit(index)),
                         endOffsetOf(index),
-                        check == Check.COLD_ONCE),
+                        check == Check.COLD_ONCE,
+                        start),
                 epochs::epochAt,
                 at -> !damageIn(at, at + 1).isEmpty());
         if (segment.isSuspect()) {
@@ -526,7 +572,8 @@ final class SegmentedView implements LogView {
         return intact;
     }
 
-    private int sizeOfSlice(int index, BatchScan found, int limit, long upperOffset, int bytesMax, boolean atLeastOne)
+    private int sizeOfSlice(
+            int index, BatchScan found, int limit, long upperOffset, int bytesMax, boolean atLeastOne, ScanStart start)
             throws IOException {
         Segment segment = segments.get(index);
         int from = (int) found.position();
@@ -539,7 +586,7 @@ final class SegmentedView implements LogView {
             bytes = 0;
         } else {
             long upper = allBelowUpper ? Long.MAX_VALUE : upperOffset;
-            bytes = segment.endOfRange(from, upper, bytesMax, limit, WINDOW.get()) - from;
+            bytes = segment.endOfRange(from, upper, bytesMax, limit, WINDOW.get(), start) - from;
         }
         return bytes > 0 ? bytes : atLeastOne ? firstBytes : 0;
     }
@@ -554,14 +601,7 @@ final class SegmentedView implements LogView {
         }
         int index = segments.floor(offset);
         Segment segment = segments.get(index);
-        lease(segment);
-        try {
-            return Math.max(startOffset, segment.endBelow(offset, limit(index), WINDOW.get()));
-        } catch (IOException | InternalError e) {
-            throw failed(segment, e);
-        } finally {
-            release(segment);
-        }
+        return Math.max(startOffset, withLease(segment, () -> segment.endBelow(offset, limit(index), WINDOW.get())));
     }
 
     @Override
@@ -580,23 +620,19 @@ final class SegmentedView implements LogView {
                 continue;
             }
             lease(segment);
-            boolean kept = false;
             try {
                 BatchScan found = segment.findTime(timestampMs, startOffset, limit(i), WINDOW.get());
                 if (found != null) {
                     long base = found.baseOffset();
                     int from = (int) found.position();
                     refuseAfterDamage(base);
-                    int to = verify(i, base, base, from, from + found.sizeInBytes(), Check.COLD);
-                    kept = true;
-                    return Optional.of(new SegmentSlice(segment, from, to - from, base));
+                    int to = verify(i, base, base, from, from + found.sizeInBytes(), Check.COLD, ScanStart.SEGMENT);
+                    return Optional.of(new SegmentRange(segment, from, to, base).lease(Runnable::run));
                 }
             } catch (IOException | InternalError e) {
                 throw failed(segment, e);
             } finally {
-                if (!kept) {
-                    release(segment);
-                }
+                release(segment);
             }
         }
         refuseAfterDamage(endOffset);
@@ -632,7 +668,7 @@ final class SegmentedView implements LogView {
                         .limit(countMax)
                         .toList();
             }
-            return found;
+            return List.copyOf(found);
         } catch (SegmentGone e) {
             throw new StaleViewException(name, e);
         } catch (IOException e) {
@@ -646,16 +682,9 @@ final class SegmentedView implements LogView {
         if (slice instanceof RemoteLog.Slice cached) {
             return abortedIn(fromOffset, cached.endOffset());
         }
-        if (!AbortedSearch.hasMarkerFrom(segments, fromOffset)) {
-            return List.of();
-        }
-        int from = (int) slice.position();
-        Segment segment = ((SegmentSlice) slice).segment();
-        try {
-            return abortedIn(fromOffset, segment.endOffsetOf(from, from + slice.sizeInBytes(), WINDOW.get()));
-        } catch (IOException | InternalError e) {
-            throw failed(segment, e);
-        }
+        return AbortedSearch.readsFile(segments, fromOffset, Long.MAX_VALUE)
+                ? abortedIn(fromOffset, endOffsetOf(((SegmentSlice) slice).range(), ScanStart.SEGMENT))
+                : List.of();
     }
 
     @Override
@@ -682,7 +711,7 @@ final class SegmentedView implements LogView {
         return epochs.startOf(epoch);
     }
 
-    private int limit(int index) {
+    int limit(int index) {
         int now = segments.get(index).size();
         return index == segments.count() - 1 ? Math.min(lastSegmentBytes, now) : now;
     }
@@ -705,7 +734,7 @@ final class SegmentedView implements LogView {
         }
     }
 
-    private RuntimeException failed(Segment segment, Throwable e) {
+    RuntimeException failed(Segment segment, Throwable e) {
         segment.integrity().onFailure(e);
         return e instanceof SegmentGone gone ? new StaleViewException(name, gone) : failed(e);
     }

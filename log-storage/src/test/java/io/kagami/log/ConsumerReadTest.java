@@ -62,9 +62,12 @@ class ConsumerReadTest {
     }
 
     private void consumeAndReadAhead(int from, int to) {
-        LogSlice slice = slice(from, to);
-        slice.close();
-        slice.readAhead().orElseThrow().run();
+        int bytes = consume(from, to) * batchBytes;
+        LogLoad ahead = replica.view()
+                .fetches(Runnable::run)
+                .load(new LogFetch(LogFetch.Kind.CONSUMER, to, Long.MAX_VALUE, bytes, true));
+        assertThat(ahead.loadPiece()).isFalse();
+        ahead.checkAhead();
     }
 
     @Test
@@ -122,8 +125,9 @@ class ConsumerReadTest {
         decay(2, RECORD);
 
         assertThatThrownBy(() -> replica.view().read(2, 4, Integer.MAX_VALUE, true))
-                .isInstanceOfSatisfying(StorageFault.class, fault -> assertThat(fault.isDamage())
-                        .isTrue());
+                .isInstanceOfSatisfying(
+                        StorageFault.class,
+                        fault -> assertThat(fault.isDamage()).isTrue());
         assertThat(consume(0, 4)).isEqualTo(2);
     }
 
@@ -142,13 +146,5 @@ class ConsumerReadTest {
         consumeAndReadAhead(0, 3);
 
         assertThatThrownBy(() -> consume(3, BATCHES)).isInstanceOf(StorageFault.class);
-    }
-
-    @Test
-    void recentBatchesNeedNoReadAhead() {
-        append();
-        try (LogSlice slice = slice(0, BATCHES)) {
-            assertThat(slice.readAhead()).isEmpty();
-        }
     }
 }

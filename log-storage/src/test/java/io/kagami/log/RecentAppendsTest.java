@@ -63,6 +63,20 @@ class RecentAppendsTest {
     }
 
     @Test
+    void batchesThatBypassedThePageCacheNeedTheDiskAndLaterOnesDoNot() {
+        log.appendMirrored(batch(7, 0, 1));
+        LogFetches fetches = log.view().fetches(Runnable::run);
+
+        assertThat(fetches.cached(new LogFetch(LogFetch.Kind.CONSUMER, 0, 8, ALL, true)))
+                .isEmpty();
+        try (LogSlice tail = fetches.cached(new LogFetch(LogFetch.Kind.CONSUMER, 7, 8, ALL, true))
+                .flatMap(Fetched::slice)
+                .orElseThrow()) {
+            assertThat(tail.firstBatchOffset()).isEqualTo(7);
+        }
+    }
+
+    @Test
     void memoryServesWholeBatchesWithinTheLimit() {
         assertThat(read(0, ALL, true)).isEmpty();
         assertThat(read(1, ALL, false)).contains(both());

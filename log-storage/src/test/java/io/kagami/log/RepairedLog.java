@@ -79,7 +79,7 @@ final class RepairedLog implements Donor, AutoCloseable {
     /** Flips a bit of the batch that has the offset. */
     void flip(long offset, int byteOfBatch) throws IOException {
         try (LogSlice slice = view().read(offset, Long.MAX_VALUE, 1, true).orElseThrow()) {
-            flip(((SegmentSlice) slice).segment().path(), slice.position() + byteOfBatch, 0);
+            flip(((SegmentSlice) slice).range().segment().path(), slice.position() + byteOfBatch, 0);
         }
     }
 

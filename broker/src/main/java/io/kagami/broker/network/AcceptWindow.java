@@ -13,7 +13,7 @@ import java.util.function.LongSupplier;
  */
 final class AcceptWindow {
     static final int SIZE = 32;
-    /** An I/O thread that hangs on a disk must not keep connections from the other threads. */
+    /** An I/O thread that is held up must not keep connections from the other threads. */
     static final long EXPIRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private record Pending(Channel channel, long sinceNanos) {}

@@ -32,8 +32,8 @@ public interface Partitions {
     ClusterImage image();
 
     /**
-     * Whether the cluster has fenced this broker, which then leads nothing. The partitions learn that late while a disk hangs, and a read of that
-     * disk would block a network thread.
+     * Whether the cluster has fenced this broker, which then leads nothing. The partitions learn that late while a disk hangs, and a fetch would
+     * wait for that disk instead of finding the new leader.
      */
     default boolean isFenced() {
         return false;

@@ -50,6 +50,7 @@ import io.kagami.broker.node.Clocks;
 import io.kagami.broker.node.HeapPlan;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.PartitionTable;
+import io.kagami.broker.partition.api.disk.DiskReads;
 import io.kagami.broker.partition.api.fetch.FetchHandler;
 import io.kagami.broker.partition.api.fetch.OffsetsHandler;
 import io.kagami.broker.partition.api.fetch.RackAwareReader;
@@ -144,6 +145,7 @@ public final class RequestHandlers {
     private final BrokerConfig config;
     private final RaftCluster cluster;
     private final PartitionTable partitions;
+    private final DiskReads disks = new DiskReads();
     private final PrometheusMeterRegistry registry;
     private final Scrape exposition;
     private final StartedParts started;
@@ -196,6 +198,7 @@ public final class RequestHandlers {
                 groups.groups(),
                 shareLeader,
                 timer,
+                disks,
                 config.fetchBytesMax(),
                 options.heap().inflatedBytesMax());
         families.add(shares.handlers());
@@ -299,6 +302,7 @@ public final class RequestHandlers {
         BoundAddresses bound = node.bound();
         FetchHandler fetch = new FetchHandler(
                 partitions,
+                disks,
                 timer,
                 config.fetchBytesMax(),
                 config.fetchSessions(),
@@ -330,8 +334,8 @@ public final class RequestHandlers {
     }
 
     private Map<Short, Handler> logHandlers(FetchHandler fetch, Timer timer) {
-        OffsetsHandler offsets =
-                new OffsetsHandler(partitions, timer, node.options().heap().inflatedBytesMax());
+        OffsetsHandler offsets = new OffsetsHandler(
+                partitions, disks, timer, node.options().heap().inflatedBytesMax());
         LogDirsHandler directories = new LogDirsHandler(storage.logs(), partitions, storage.moves()::look);
         return Map.of(
                 ApiKeys.API_VERSIONS.id,

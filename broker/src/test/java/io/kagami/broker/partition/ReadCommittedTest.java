@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.network.Session;
 import io.kagami.broker.partition.PartitionTableTest.Image;
+import io.kagami.broker.partition.api.disk.DiskReads;
 import io.kagami.broker.partition.api.fetch.FetchHandler;
 import io.kagami.broker.partition.api.fetch.OffsetsHandler;
 import io.kagami.broker.partition.replication.ReplicationThrottle;
@@ -103,6 +104,7 @@ class ReadCommittedTest {
         table.follow(Image.EMPTY, Image.EMPTY.with(topic));
         fetches = new FetchHandler(
                 table,
+                new DiskReads(),
                 timer,
                 1 << 20,
                 10,
@@ -111,7 +113,7 @@ class ReadCommittedTest {
                 clock,
                 ReplicationThrottle.NONE,
                 null);
-        offsets = new OffsetsHandler(table, timer, 1 << 20);
+        offsets = new OffsetsHandler(table, new DiskReads(), timer, 1 << 20);
         partition = table.get("t", 0).orElseThrow();
     }
 
@@ -447,6 +449,7 @@ class ReadCommittedTest {
         fetches.stop();
         fetches = new FetchHandler(
                 partitions,
+                new DiskReads(),
                 timer,
                 1 << 20,
                 10,
@@ -455,7 +458,7 @@ class ReadCommittedTest {
                 InstantSource.system(),
                 ReplicationThrottle.NONE,
                 null);
-        offsets = new OffsetsHandler(partitions, timer, 1 << 20);
+        offsets = new OffsetsHandler(partitions, new DiskReads(), timer, 1 << 20);
         logs.close();
         assertThatThrownBy(() -> stale.read(0, 1, 1, true)).isInstanceOf(StaleViewException.class);
 

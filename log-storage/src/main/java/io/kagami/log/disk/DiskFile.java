@@ -23,6 +23,13 @@ public interface DiskFile extends Closeable {
         return channel().read(target, position);
     }
 
+    /** Returns when the bytes that exist are in the page cache. That costs little if they were there already. Any thread that is never interrupted. */
+    default void load(long position, long bytes) throws IOException {
+        for (long done = 0, step = 1; step > 0 && done < bytes; done += step) {
+            step = channel().transferTo(position + done, bytes - done, Discard.CHANNEL);
+        }
+    }
+
     /** Memory for fast direct reads, which the caller must release. Empty unless the file is large and mostly outside the page cache. */
     default Optional<WriteBuffer> bufferIfCold(int bytes) throws IOException {
         return Optional.empty();

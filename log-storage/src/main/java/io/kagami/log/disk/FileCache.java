@@ -62,6 +62,11 @@ public final class FileCache {
     /** Trims, and returns whether a file that is not strictly needed may be opened. */
     public boolean makeRoom() {
         trim();
+        return hasRoom();
+    }
+
+    /** As {@link #makeRoom}, but it closes no file. */
+    public boolean hasRoom() {
         return !budget.isExhausted();
     }
 

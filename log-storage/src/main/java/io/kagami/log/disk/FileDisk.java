@@ -36,6 +36,10 @@ public final class FileDisk implements Disk {
 
     private static final Path MAPPINGS_MAX = Path.of("/proc/sys/vm/max_map_count");
 
+    static {
+        Discard.load();
+    }
+
     private final FileBudget budget;
     private final long segmentsMax;
     private final Function<Path, DiskSpace> spaces;

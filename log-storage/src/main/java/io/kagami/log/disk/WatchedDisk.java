@@ -152,6 +152,11 @@ public final class WatchedDisk implements Disk {
         }
 
         @Override
+        public void load(long position, long bytes) throws IOException {
+            run("read", path(), () -> file.load(position, bytes));
+        }
+
+        @Override
         public void write(ByteBuffer source, long position) throws IOException {
             run("write", path(), () -> file.write(source, position));
         }

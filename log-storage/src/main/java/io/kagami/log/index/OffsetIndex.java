@@ -4,6 +4,7 @@ import io.kagami.log.disk.Disk;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.function.IntToLongFunction;
 
 /**
  * Offset to file position, sparse. An entry is int32 last offset of a batch minus the segment's base offset, int32 position of that
@@ -56,12 +57,27 @@ public final class OffsetIndex implements Closeable {
 
     /** The entry of the last indexed batch whose last offset is not above the offset; -1 when there is none. */
     public int entryAtOrBelow(long offset) {
-        return Search.firstAbove(table.count(), this::offset, offset) - 1;
+        return entryAtOrBelow(offset, 0);
+    }
+
+    /** The same among the entries from {@code first} on. It reads no earlier one. */
+    public int entryAtOrBelow(long offset, int first) {
+        return lastAtOrBelow(this::offset, offset, first);
     }
 
     /** The last entry whose position is not above this one; -1 when there is none. */
     public int entryAtOrBelowPosition(long position) {
-        return Search.firstAbove(table.count(), this::position, position) - 1;
+        return entryAtOrBelowPosition(position, 0);
+    }
+
+    /** The same among the entries from {@code first} on. It reads no earlier one. */
+    public int entryAtOrBelowPosition(long position, int first) {
+        return lastAtOrBelow(this::position, position, first);
+    }
+
+    private int lastAtOrBelow(IntToLongFunction numbers, long value, int first) {
+        int below = Search.firstAbove(table.count() - first, entry -> numbers.applyAsLong(first + entry), value);
+        return below == 0 ? -1 : first + below - 1;
     }
 
     /** Gives the file to a new index that has the first entries. Both can read those, and only the new one grows. */

@@ -15,12 +15,14 @@ public final class AbortedSearch {
 
     private AbortedSearch() {}
 
-    /** Whether the log has an abort marker at or above the offset. Reads no file. */
-    public static boolean hasMarkerFrom(SegmentList segments, long offset) {
-        for (int i = segments.floor(offset); i < segments.count(); i++) {
+    /** Whether a search of {@code [fromOffset, toOffset)} would read a file. If not, it finds nothing. */
+    public static boolean readsFile(SegmentList segments, long fromOffset, long toOffset) {
+        for (int i = segments.floor(fromOffset); i < segments.count(); i++) {
             AbortedBlocks blocks = segments.get(i).aborted().blocks();
-            if (blocks.ceiling(offset) < blocks.count()) {
-                return true;
+            for (int block = blocks.ceiling(fromOffset); block < blocks.count(); block++) {
+                if (blocks.get(block).firstOffset() < toOffset) {
+                    return true;
+                }
             }
         }
         return false;

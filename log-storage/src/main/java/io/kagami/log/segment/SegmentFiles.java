@@ -1,5 +1,6 @@
 package io.kagami.log.segment;
 
+import io.kagami.log.core.BatchHeader;
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.DiskAction;
 import io.kagami.log.disk.DiskFile;
@@ -11,10 +12,12 @@ import io.kagami.log.index.TimeIndex;
 import java.io.Closeable;
 import java.io.EOFException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -24,7 +27,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * <p>Eviction does not flush. Linux reports a failed write-back to a later descriptor only while the inode stays cached, but an inode that was
  * dropped has no cached pages either. The next flush therefore reads back the batches that were closed unflushed: either it or the fsync fails.
  */
-final class SegmentFiles implements FileCache.Entry {
+final class SegmentFiles implements FileCache.Entry, SegmentPages {
     private static final int CLOSED = -1;
 
     /** With more unflushed bytes, an fsync in the background is cheaper than reading them back. */
@@ -35,6 +38,7 @@ final class SegmentFiles implements FileCache.Entry {
     private final OffsetIndex offsets;
     private final TimeIndex times;
     private final AbortedTxnIndex aborted;
+    private final CachedTail tail = new CachedTail();
 
     /** Changes to and from {@link #CLOSED} only under the monitor. */
     private final AtomicInteger leases = new AtomicInteger(1);
@@ -154,13 +158,50 @@ final class SegmentFiles implements FileCache.Entry {
     }
 
     void release() throws IOException {
+        if (endLease()) {
+            closeUnlessLeased();
+        }
+    }
+
+    @Override
+    public void releaseOn(Executor closer) {
+        if (endLease()) {
+            closer.execute(() -> {
+                try {
+                    closeUnlessLeased();
+                } catch (IOException e) {
+                    throw new UncheckedIOException("closing " + path, e);
+                }
+            });
+        }
+    }
+
+    /** Returns whether the files must be closed. */
+    private boolean endLease() {
         int left = leases.decrementAndGet();
         if (left < 0) {
             throw new IllegalStateException("released too often: " + path);
         }
-        if (left == 0 && discarded) {
-            closeUnlessLeased();
-        }
+        return left == 0 && discarded;
+    }
+
+    @Override
+    public boolean lacksDescriptors() {
+        return !cache.hasRoom();
+    }
+
+    @Override
+    public Optional<ScanStart> cachedFrom(long offset) {
+        return tail.startFor(offset, nanoTime());
+    }
+
+    private long nanoTime() {
+        return disk.threads().nanoTime().getAsLong();
+    }
+
+    @Override
+    public void load(int position, int bytes) throws IOException {
+        log.load(position, bytes);
     }
 
     boolean hasDescriptor() {
@@ -177,6 +218,7 @@ final class SegmentFiles implements FileCache.Entry {
     }
 
     Optional<WriteBuffer> write(ByteBuffer batches, int position, boolean cached) throws IOException {
+        int first = batches.position();
         int end = position + batches.remaining();
         requireLease();
         try {
@@ -187,6 +229,11 @@ final class SegmentFiles implements FileCache.Entry {
                 copy = log.writeUncached(batches, position);
             }
             writtenBytes = end;
+            if (copy.isPresent()) {
+                tail.clear();
+            } else if (end > position) {
+                tail.onCachedWrite(BatchHeader.baseOffset(batches, first), position, offsets.count(), nanoTime());
+            }
             return copy;
         } finally {
             release();
@@ -287,6 +334,7 @@ final class SegmentFiles implements FileCache.Entry {
             return;
         }
         cache.remove(this);
+        tail.clear();
         bytesAtEviction = writtenBytes;
         IOException failure = closeAll(null, offsets, times, aborted, log);
         log = null;

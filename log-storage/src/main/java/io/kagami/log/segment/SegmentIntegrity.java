@@ -183,9 +183,17 @@ public final class SegmentIntegrity {
      * @param limit the size of the segment in the reader's view
      * @param endOffset of the segment in that view
      * @param forConsumer whether a CRC that was checked since the last checkpoint is trusted
+     * @param start no header before it is compared
      */
     public record Read(
-            long offset, int from, int to, boolean afterGap, int limit, long endOffset, boolean forConsumer) {}
+            long offset,
+            int from,
+            int to,
+            boolean afterGap,
+            int limit,
+            long endOffset,
+            boolean forConsumer,
+            ScanStart start) {}
 
     /**
      * Returns the position up to which the read is intact. Needs a lease. A wrong base offset shows as an overlap with a neighbor, so the
@@ -239,8 +247,8 @@ public final class SegmentIntegrity {
     /** @param checkedTo the position below which the CRCs of the read are trusted; those before a gap never are */
     private int verify(Read read, int checkedTo, LongToIntFunction epochAt, LongPredicate isKnownDamage)
             throws IOException {
-        BatchScan scan = segment.scanBelow(read.offset(), read.limit(), BatchScan.threadWindow());
-        long nextOffset = segment.baseOffset();
+        BatchScan scan = segment.scanBelow(read.offset(), read.limit(), BatchScan.threadWindow(), read.start());
+        long nextOffset = Math.max(segment.baseOffset(), read.start().offset());
         long previous = scan.position();
         while (scan.next()) {
             if (scan.baseOffset() < nextOffset) {

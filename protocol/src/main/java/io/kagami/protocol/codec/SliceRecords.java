@@ -57,14 +57,6 @@ public final class SliceRecords implements BaseRecords {
         this.onRelease = onRelease;
     }
 
-    /** The same records, which take over the lease. {@code after} runs once it is returned, and must not throw. */
-    public SliceRecords andThen(Runnable after) {
-        return new SliceRecords(file, memory, position, sizeInBytes, () -> {
-            release();
-            after.run();
-        });
-    }
-
     /** A part of a frame that returns the lease when it is released. */
     ReferenceCounted toPart(ByteBufAllocator allocator) {
         if (memory == null) {
@@ -108,11 +100,12 @@ public final class SliceRecords implements BaseRecords {
     /** Releases every range that a response holds; for a response that will not be sent. */
     public static void releaseAll(ApiMessage response) {
         if (response instanceof ShareFetchResponseData fetch) {
-            fetch.responses().forEach(topic -> topic.partitions().forEach(partition -> {
-                if (partition.records() instanceof SliceRecords slice) {
-                    slice.release();
-                }
-            }));
+            fetch.responses()
+                    .forEach(topic -> topic.partitions().forEach(partition -> {
+                        if (partition.records() instanceof SliceRecords slice) {
+                            slice.release();
+                        }
+                    }));
         } else if (response instanceof FetchResponseData fetch) {
             for (FetchResponseData.FetchableTopicResponse topic : fetch.responses()) {
                 for (FetchResponseData.PartitionData partition : topic.partitions()) {

@@ -6,10 +6,14 @@ import io.kagami.broker.group.share.core.Acquisition;
 import io.kagami.broker.group.share.core.ShareRules;
 import io.kagami.broker.group.share.core.ShareWindow;
 import io.kagami.broker.partition.Partition;
+import io.kagami.broker.partition.api.disk.RequestReads;
 import io.kagami.broker.partition.api.fetch.DownloadWaits;
 import io.kagami.broker.partition.api.fetch.FetchReader;
 import io.kagami.broker.partition.api.fetch.TimeLookup;
 import io.kagami.broker.partition.core.Watermarks;
+import io.kagami.log.Fetched;
+import io.kagami.log.LogFetch;
+import io.kagami.log.LogFetch.Kind;
 import io.kagami.log.LogSlice;
 import io.kagami.log.LogView;
 import io.kagami.log.NotLocalException;
@@ -17,7 +21,6 @@ import io.kagami.mirror.sync.offsets.core.ShareState;
 import io.kagami.protocol.codec.SliceRecords;
 import java.io.IOException;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.IntPredicate;
 
 /** Reads one partition for one member's fetch, and locks what it returns. Used by one thread; it never waits. */
@@ -27,10 +30,14 @@ public final class ShareReader {
 
     private static final int BATCHES_MAX = ShareState.SPAN_MAX;
 
+    /** The most that a response may have. */
+    public record Limits(int records, int bytes) {}
+
     private final ShareLeader leader;
     private final LedShareGroup group;
     private final Partition partition;
     private final ShareRules rules;
+    private final RequestReads reads;
 
     /** Null if there is no heap for it. */
     private final SharePartition shared;
@@ -39,7 +46,9 @@ public final class ShareReader {
     private long highWatermark = Long.MAX_VALUE;
 
     /** @param first whether the member's session has not used this partition before */
-    public ShareReader(ShareLeader leader, LedShareGroup group, Partition partition, boolean first) {
+    public ShareReader(
+            ShareLeader leader, LedShareGroup group, Partition partition, boolean first, RequestReads reads) {
+        this.reads = reads;
         this.leader = leader;
         this.group = group;
         this.partition = partition;
@@ -74,7 +83,7 @@ public final class ShareReader {
     }
 
     /** Chooses the start offset if the group has none. */
-    public void ensureStart(int inflatedBytesMax) throws IOException {
+    public void ensureStart(int inflatedBytesMax) {
         if (shared == null || !group.with(shared, shared::needsStart) || !partition.watermarksAreCurrent()) {
             return;
         }
@@ -83,20 +92,28 @@ public final class ShareReader {
         if (latest == Partition.UNKNOWN_LIMIT) {
             return;
         }
-        long start =
-                switch (rules.reset()) {
-                    case OffsetReset.LATEST -> latest;
-                    case OffsetReset.EARLIEST -> view.startOffset();
-                    default ->
-                        new TimeLookup(view, inflatedBytesMax)
-                                .firstAtOrAfter(Math.max(0, leader.wallMs() - OffsetReset.ageMs(rules.reset())))
-                                .map(found -> Math.min(found.offset(), latest))
-                                .orElse(latest);
-                };
+        long start = switch (rules.reset()) {
+            case OffsetReset.LATEST -> latest;
+            case OffsetReset.EARLIEST -> view.startOffset();
+            default -> startByAge(view, latest, inflatedBytesMax);
+        };
         group.with(shared, () -> {
             shared.startAt(start, view);
             return null;
         });
+    }
+
+    private long startByAge(LogView view, long latest, int inflatedBytesMax) {
+        long sinceMs = Math.max(0, leader.wallMs() - OffsetReset.ageMs(rules.reset()));
+        return reads.search(
+                partition,
+                view,
+                rules.reset(),
+                Long.class,
+                () -> new TimeLookup(view, inflatedBytesMax)
+                        .firstAtOrAfter(sinceMs)
+                        .map(found -> Math.min(found.offset(), latest))
+                        .orElse(latest));
     }
 
     /** The bytes from the next available offset on, at most about {@code bytesMax}. It is {@code bytesMax} if waiting would not add any. */
@@ -107,18 +124,20 @@ public final class ShareReader {
         if (offset < view.startOffset() || offset >= upper) {
             return 0;
         }
-        try (LogSlice slice =
-                view.readForConsumer(offset, upper, bytesMax, true).orElse(null)) {
-            return slice == null ? 0 : FetchReader.more(view, slice, upper) ? bytesMax : slice.sizeInBytes();
+        LogFetch fetch = new LogFetch(Kind.CONSUMER, offset, upper, bytesMax, true);
+        Fetched fetched = reads.fetch(partition, view, fetch, fetch);
+        try (LogSlice slice = fetched.slice().orElse(null)) {
+            return slice == null ? 0 : fetched.endsBelow(upper) ? bytesMax : slice.sizeInBytes();
         }
     }
 
     /**
+     * @param limits of the whole response
      * @param atLeastOne whether a first batch may exceed {@code bytesMax}
      * @param quota decides from the bytes found whether they may be locked
      * @return null if nothing was locked
      */
-    public SliceRecords acquire(Acquisition into, int bytesMax, boolean atLeastOne, IntPredicate quota)
+    public SliceRecords acquire(Acquisition into, Limits limits, int bytesMax, boolean atLeastOne, IntPredicate quota)
             throws IOException {
         for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
             long previous = offset;
@@ -128,19 +147,24 @@ public final class ShareReader {
             if (offset < view.startOffset() || offset >= upper || (attempt > 0 && offset == previous)) {
                 return null;
             }
-            // The second read crosses a gap that is longer than the first one's range.
-            Optional<LogSlice> found = view.readForConsumer(
-                            offset, Math.min(upper, offset + Math.min(into.left(), BATCHES_MAX)), bytesMax, atLeastOne)
-                    .or(() -> atLeastOne ? view.readForConsumer(offset, upper, 1, true) : Optional.empty());
-            if (found.isEmpty()) {
+            LogFetch all = new LogFetch(Kind.ofConsumer(rules.readCommitted()), offset, upper, limits.bytes(), true);
+            LogFetch whole = all.below(offset + Math.min(limits.records(), BATCHES_MAX));
+            Fetched found = reads.fetch(
+                    partition, view, whole.below(offset + into.left()).within(bytesMax, atLeastOne), whole);
+            if (found.slice().isEmpty() && atLeastOne) {
+                // This read crosses a gap that is longer than the first one's range.
+                found = reads.fetch(partition, view, all.within(1, true), all.within(1, true));
+            }
+            if (found.slice().isEmpty()) {
                 return null;
             }
-            try (LogSlice slice = found.get()) {
+            try (LogSlice slice = found.slice().get()) {
                 if (!quota.test(slice.sizeInBytes())) {
                     return null;
                 }
+                reads.onSent();
                 List<Batch> batches = SliceBatches.read(
-                        slice, rules.readCommitted() ? FetchReader.aborted(view, slice) : null, BATCHES_MAX);
+                        slice, rules.readCommitted() ? FetchReader.aborted(found) : null, BATCHES_MAX);
                 List<Batch> used = group.with(shared, () -> shared.acquire(offset, batches, view, into, rules));
                 if (!used.isEmpty()) {
                     Batch last = used.get(used.size() - 1);
@@ -175,7 +199,7 @@ public final class ShareReader {
         };
     }
 
-    /** As {@link #await}, after a read that needs the bucket. */
+    /** As {@link #await}, after a read that needs the disk or the bucket. */
     public Runnable awaitDownload(DownloadWaits downloads, NotLocalException miss, Runnable wake) {
         return downloads.await(partition, offset, miss, wake);
     }

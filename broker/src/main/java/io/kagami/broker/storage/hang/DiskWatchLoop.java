@@ -78,7 +78,7 @@ public final class DiskWatchLoop implements AutoCloseable {
         every(REPORT_EVERY_MS, () -> reports.send(hangs()));
     }
 
-    /** The time in which this process has run. The clock of the clients' deadlines stands still while a read hangs on a network thread; this one does not. */
+    /** The time in which this process has run. The clock of the clients' deadlines stands still while a network thread is held up; this one does not. */
     public long awakeMs() {
         return TimeUnit.NANOSECONDS.toMillis(awake.getAsLong());
     }

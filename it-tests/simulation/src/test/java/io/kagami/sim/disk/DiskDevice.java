@@ -14,6 +14,9 @@ public interface DiskDevice {
      */
     void call(Volume volume, DiskCall call, Path path) throws IOException;
 
+    /** Follows every read and write of at least one byte, also through a mapping. */
+    default void onAccess(UsedPages pages, long position, long length, Path path) {}
+
     /** Whether the caller reads files as they were written. A check that uses a node's open files must not find damage for that node. */
     default boolean hidesDamage() {
         return false;

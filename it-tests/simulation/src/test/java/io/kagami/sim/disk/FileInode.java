@@ -19,6 +19,8 @@ final class FileInode extends Inode {
     /** The bytes that were flipped or cut off, by position, until they are overwritten or truncated. */
     final NavigableMap<Long, Byte> originals = new TreeMap<>();
 
+    final UsedPages used = new UsedPages();
+
     private final Pages cached;
     private final List<Change> unforced = new ArrayList<>();
     private Pages durable;

@@ -95,12 +95,18 @@ final class SimChannel extends FileChannel {
         return fileSystem.hidesDamage();
     }
 
+    void onAccess(FileInode file, long position, long length) {
+        fileSystem.onAccess(file, position, length, path);
+    }
+
     private int readAt(ByteBuffer target, long position) throws IOException {
         int read = file().read(target, position, hidesDamage());
+        onAccess(file(), position, read);
         return read == 0 && target.hasRemaining() ? -1 : read;
     }
 
-    private int completeWrite(int written, ByteBuffer source) throws IOException {
+    private int completeWrite(long position, int written, ByteBuffer source) throws IOException {
+        onAccess(file(), position, written);
         if (source.hasRemaining()) {
             throw new IOException("No space left on device");
         }
@@ -134,7 +140,7 @@ final class SimChannel extends FileChannel {
         long position = appends ? inode.size() : cursor;
         int written = file().write(source, position, volume.freeBytes(), fileSystem.nowMs());
         cursor = position + written;
-        return completeWrite(written, source);
+        return completeWrite(position, written, source);
     }
 
     @Override
@@ -142,7 +148,7 @@ final class SimChannel extends FileChannel {
         requireNotNegative(position);
         requireWritable();
         call(DiskCall.WRITE);
-        return completeWrite(file().write(source, position, volume.freeBytes(), fileSystem.nowMs()), source);
+        return completeWrite(position, file().write(source, position, volume.freeBytes(), fileSystem.nowMs()), source);
     }
 
     @Override

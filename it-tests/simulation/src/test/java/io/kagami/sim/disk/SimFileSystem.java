@@ -78,6 +78,12 @@ public final class SimFileSystem extends FileSystem {
         return device.nowMs();
     }
 
+    void onAccess(FileInode file, long position, long length, Path path) {
+        if (length > 0) {
+            device.onAccess(file.used, position, length, path);
+        }
+    }
+
     boolean hidesDamage() {
         return device.hidesDamage();
     }

@@ -51,6 +51,7 @@ final class SimMapping implements Mapping {
         if (lastPage * Pages.PAGE_BYTES >= file.size()) {
             throw new AssertionError("A mapped access at " + position + " is beyond the last page of " + channel);
         }
+        channel.onAccess(file, position, length);
     }
 
     @Override

@@ -36,7 +36,10 @@ public final class SimEventLoop extends AbstractScheduledEventExecutor implement
     private SimEventLoop(EventLoopGroup group, SimProcess process, String name) {
         super(group);
         this.process = process;
-        this.thread = new SimExecutor(process, name, 1);
+        // A replica fetcher serves no client, and appends in place of a partition loop.
+        this.thread = name.startsWith("replica-fetcher")
+                ? new SimExecutor(process, name, 1)
+                : SimExecutor.networkThread(process, name);
         this.ticker = new ProcessTicker(process);
         thread.terminated().thenRun(() -> terminated.setSuccess(null));
     }

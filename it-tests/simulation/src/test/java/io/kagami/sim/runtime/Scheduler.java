@@ -19,6 +19,9 @@ import java.util.function.Consumer;
  * <p>The thread that creates the scheduler is the driver. Time passes only while it waits. One scheduler exists at a time.
  */
 public final class Scheduler implements AutoCloseable {
+    /** A longer wait for a lock means that its holder waits for a disk. */
+    private static final long NETWORK_WAIT_MS_MAX = 100;
+
     private static final long POLL_MS = 10;
     private static final long WATCHDOG_SECONDS = 30;
 
@@ -113,6 +116,10 @@ public final class Scheduler implements AutoCloseable {
         return running.process;
     }
 
+    public boolean isOnNetworkThread() {
+        return running.executor != null && running.executor.isNetworkThread();
+    }
+
     Strand running() {
         return running;
     }
@@ -202,6 +209,8 @@ public final class Scheduler implements AutoCloseable {
                 resume[0] = add(0, self.process, null, self);
             }
         };
+        boolean blocksConnections = kind != Strand.Wait.DISK && isOnNetworkThread();
+        long beganMs = blocksConnections ? self.process.awakeMs() : 0;
         self.suspended(kind, wake);
         subscribe.accept(wake);
         Strand next = peek().resumes != null ? take().resumes : idleCarrier();
@@ -210,6 +219,9 @@ public final class Scheduler implements AutoCloseable {
         }
         woken[0] = true;
         self.resumed();
+        if (blocksConnections && !closed && self.process.awakeMs() - beganMs > NETWORK_WAIT_MS_MAX) {
+            fail(new AssertionError("A network thread of " + self.process + " has waited long for another thread"));
+        }
         rethrow(self);
     }
 

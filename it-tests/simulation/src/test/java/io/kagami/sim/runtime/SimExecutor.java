@@ -34,12 +34,24 @@ public final class SimExecutor extends AbstractExecutorService implements Schedu
 
     private boolean draining;
     private boolean shutdown;
+    private boolean network;
 
     public SimExecutor(SimProcess process, String name, int threads) {
         this.process = process;
         this.scheduler = process.scheduler();
         this.name = name;
         this.threads = threads;
+    }
+
+    /** The thread of an event loop, which serves many connections. */
+    public static SimExecutor networkThread(SimProcess process, String name) {
+        SimExecutor thread = new SimExecutor(process, name, 1);
+        thread.network = true;
+        return thread;
+    }
+
+    boolean isNetworkThread() {
+        return network;
     }
 
     /** Whether the caller is a task of this executor. */

@@ -35,6 +35,8 @@ public abstract class SimProcess implements Platform {
     private final List<Scheduler.Event> deferred = new ArrayList<>();
     private boolean alive = true;
     private boolean paused;
+    private long pausedAtMs;
+    private long pausedMs;
 
     @SuppressWarnings({"ConstructorLeaksThis", "this-escape"})
     protected SimProcess(Scheduler scheduler, String name) {
@@ -66,12 +68,20 @@ public abstract class SimProcess implements Platform {
         return paused;
     }
 
+    /** The simulated time without the pauses of this process. */
+    public final long awakeMs() {
+        return (paused ? pausedAtMs : scheduler.nowMs()) - pausedMs;
+    }
+
     /** As SIGSTOP. */
     public final void pause() {
+        pausedMs = scheduler.nowMs() - awakeMs();
+        pausedAtMs = scheduler.nowMs();
         paused = alive;
     }
 
     public final void resume() {
+        pausedMs = scheduler.nowMs() - awakeMs();
         paused = false;
         deferred.forEach(scheduler::requeue);
         deferred.clear();

@@ -93,8 +93,9 @@ public final class Drive {
         hungCalls.clear();
     }
 
-    void call(DiskCall call, Path path) throws IOException {
-        while (hangs.test(call) && isFaulty(path)) {
+    /** @param cached whether the page cache serves it, so that it cannot hang */
+    void call(DiskCall call, Path path, boolean cached) throws IOException {
+        while (!cached && hangs.test(call) && isFaulty(path)) {
             scheduler.await(Strand.Wait.DISK, Long.MAX_VALUE, hungCalls::add);
         }
         if (call == DiskCall.FORCE) {

@@ -6,6 +6,8 @@ public enum Invariant {
     NO_CRASH,
     /** With a healthy majority, writes, reads and commands finish. */
     PROGRESS,
+    /** A network thread calls no disk, except to read pages that another thread has read or written in the last seconds. */
+    NETWORK_THREADS,
     /** Every node has the same metadata at the same index, and it is well formed. */
     METADATA,
     /** Within the fault budget, an acknowledged or visible record stays. */

@@ -3,6 +3,7 @@ package io.kagami.sim.world;
 import io.kagami.sim.disk.DiskCall;
 import io.kagami.sim.disk.DiskDevice;
 import io.kagami.sim.disk.SimFileSystem;
+import io.kagami.sim.disk.UsedPages;
 import io.kagami.sim.disk.Volume;
 import io.kagami.sim.net.Network;
 import io.kagami.sim.runtime.Killed;
@@ -22,6 +23,9 @@ import java.util.SplittableRandom;
 public final class Machine {
     /** The wall clock at the start of every simulation. */
     public static final long EPOCH_MS = Instant.parse("2026-01-01T00:00:00Z").toEpochMilli();
+
+    /** How long the kernel keeps a page that nobody uses. */
+    private static final long CACHED_MS = 12_000;
 
     private final Scheduler scheduler;
     private final Network network;
@@ -132,6 +136,18 @@ public final class Machine {
                     onCall(owner, volume, call, path);
                 }
             }
+
+            @Override
+            public void onAccess(UsedPages pages, long position, long length, Path path) {
+                if (owner == null || scheduler.process() != owner) {
+                    return;
+                }
+                if (!scheduler.isOnNetworkThread()) {
+                    pages.use(position, length, owner.awakeMs());
+                } else if (!pages.usedSince(position, length, owner.awakeMs() - CACHED_MS)) {
+                    failOnNetworkThread(owner, "a cold read of " + length + " bytes at " + position, path);
+                }
+            }
         });
     }
 
@@ -145,13 +161,25 @@ public final class Machine {
         if (!caller.alive()) {
             throw new Killed();
         }
+        // The pages of a read are checked when it returns.
+        boolean cached = scheduler.isOnNetworkThread();
+        if (cached && call != DiskCall.READ) {
+            failOnNetworkThread(caller, call.name(), path);
+        }
         diskCalls++;
         scheduler.trace().mix(call.name().hashCode());
         for (Drive drive : drives.values()) {
             if (drive.volume() == volume) {
-                drive.call(call, path);
+                drive.call(call, path, cached);
             }
         }
+    }
+
+    private void failOnNetworkThread(MachineProcess caller, String what, Path path) {
+        scheduler.fail(new Violation(
+                Invariant.NETWORK_THREADS,
+                "A network thread of " + caller + " waits for " + what + " of " + path,
+                null));
     }
 
     @Override

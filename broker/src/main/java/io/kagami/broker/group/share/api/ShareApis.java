@@ -5,6 +5,7 @@ import io.kagami.broker.group.share.ShareLeader;
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.network.api.Handler;
 import io.kagami.broker.network.rpc.NodeCalls;
+import io.kagami.broker.partition.api.disk.DiskReads;
 import io.kagami.broker.partition.api.fetch.DownloadWaits;
 import io.netty.util.Timer;
 import java.util.Map;
@@ -22,11 +23,12 @@ public final class ShareApis {
             GroupCoordinator coordinator,
             ShareLeader leader,
             Timer timer,
+            DiskReads disks,
             int bytesMax,
             int inflatedBytesMax) {
         ShareGroupHandler groups = new ShareGroupHandler(coordinator);
         ShareFetchHandler fetches = new ShareFetchHandler(new WaitingShareFetch.Context(
-                leader, timer, new DownloadWaits(), bytesMax, inflatedBytesMax, () -> stopping));
+                leader, timer, disks, new DownloadWaits(), bytesMax, inflatedBytesMax, () -> stopping));
         ShareOffsetsHandler offsets = new ShareOffsetsHandler(cluster, calls, new ShareStates(coordinator));
         ShareStateHandler states = new ShareStateHandler(cluster, new ShareStates(coordinator));
         this.handlers = Map.of(

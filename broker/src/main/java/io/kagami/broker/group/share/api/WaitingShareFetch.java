@@ -5,7 +5,10 @@ import io.kagami.broker.group.share.ShareReader;
 import io.kagami.broker.group.share.core.Acquisition;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.network.Session;
+import io.kagami.broker.partition.api.disk.DiskReads;
+import io.kagami.broker.partition.api.disk.RequestReads;
 import io.kagami.broker.partition.api.fetch.DownloadWaits;
+import io.kagami.broker.partition.api.fetch.FetchHandler;
 import io.kagami.broker.partition.api.fetch.FetchReader;
 import io.kagami.log.NotLocalException;
 import io.kagami.log.StaleViewException;
@@ -42,6 +45,7 @@ final class WaitingShareFetch {
     record Context(
             ShareLeader leader,
             Timer timer,
+            DiskReads disks,
             DownloadWaits downloads,
             int bytesMax,
             int inflatedBytesMax,
@@ -57,11 +61,12 @@ final class WaitingShareFetch {
     private final Session connection;
     private final IntPredicate quota;
     private final int bytesMax;
+    private final long beganMs;
     private final long deadlineMs;
     private final Map<PartitionId, PartitionData> found = new LinkedHashMap<>();
     private final CompletableFuture<Map<PartitionId, PartitionData>> result = new CompletableFuture<>();
 
-    /** The partitions whose last read needed the bucket. */
+    /** The partitions whose last read needed the disk or the bucket. */
     private final Map<PartitionId, NotLocalException> misses = new LinkedHashMap<>();
 
     private int bytes;
@@ -77,7 +82,8 @@ final class WaitingShareFetch {
         this.connection = connection;
         this.quota = connection.fetchQuota();
         this.bytesMax = Math.max(0, Math.min(request.maxBytes(), context.bytesMax()));
-        this.deadlineMs = context.leader().nowMs() + Math.max(0, request.maxWaitMs());
+        this.beganMs = context.leader().nowMs();
+        this.deadlineMs = beganMs + Math.max(0, request.maxWaitMs());
     }
 
     /** The result has the partitions with records or an error, or else those of a new session. Call it once, from any thread. */
@@ -108,10 +114,17 @@ final class WaitingShareFetch {
         }
         admitted = false;
         misses.clear();
-        Map<PartitionId, ShareReader> readers = readers();
+        // All members want the group's next offset, so they wait for the same read.
+        RequestReads reads = new RequestReads(context.disks(), connection, session.group(), bytesMax);
+        Map<PartitionId, ShareReader> readers = readers(reads);
         long leftMs = deadlineMs - context.leader().nowMs();
         if (leftMs <= 0 || !found.isEmpty() || hasMinBytes(readers)) {
             readers.forEach((key, reader) -> read(key, reader, () -> acquire(key, reader)));
+        }
+        if (reads.isWaiting()) {
+            leftMs = Math.max(
+                    leftMs,
+                    beganMs + FetchHandler.READ_WAIT_MS - context.leader().nowMs());
         }
         // An immediate error would make the client poll in a tight loop.
         if (leftMs <= 0 || !found.isEmpty() || waited) {
@@ -126,6 +139,10 @@ final class WaitingShareFetch {
                     fail(key, readers.get(key), miss);
                 }
             });
+            if (!withheld) {
+                reads.onSent();
+                reads.readAhead();
+            }
             result.complete(found);
         } else {
             waited = true;
@@ -147,7 +164,7 @@ final class WaitingShareFetch {
         }
     }
 
-    private Map<PartitionId, ShareReader> readers() {
+    private Map<PartitionId, ShareReader> readers(RequestReads reads) {
         ShareLookup lookup = new ShareLookup(context.leader().partitions(), connection);
         Map<PartitionId, ShareReader> readers = new LinkedHashMap<>();
         for (PartitionId key : session.partitions()) {
@@ -159,8 +176,8 @@ final class WaitingShareFetch {
                                 .setErrorCode(each.error().code())
                                 .setErrorMessage(each.error().message()));
             } else {
-                ShareReader reader =
-                        new ShareReader(context.leader(), session.group(), each.partition(), session.isFirstUse(key));
+                ShareReader reader = new ShareReader(
+                        context.leader(), session.group(), each.partition(), session.isFirstUse(key), reads);
                 read(key, reader, () -> reader.ensureStart(context.inflatedBytesMax()));
                 readers.put(key, reader);
             }
@@ -187,7 +204,8 @@ final class WaitingShareFetch {
                 context.leader().nowMs() + session.group().rules().lockMs(),
                 request.maxRecords() - records,
                 request.shareAcquireMode() == RECORD_LIMIT);
-        SliceRecords slice = reader.acquire(locks, bytesMax - bytes, bytes == 0, this::admit);
+        ShareReader.Limits limits = new ShareReader.Limits(request.maxRecords(), bytesMax);
+        SliceRecords slice = reader.acquire(locks, limits, bytesMax - bytes, bytes == 0, this::admit);
         if (slice != null) {
             found.put(key, empty(key).setRecords(slice).setAcquiredRecords(locks.ranges()));
             bytes += slice.sizeInBytes();

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Wakes fetches when the downloads that they need have ended. A future cannot drop a callback, and a consumer with other, busy partitions sends thousands
+ * Wakes fetches when the reads from a disk or the bucket that they need have ended. A future cannot drop a callback, and a consumer with other, busy partitions sends thousands
  * of fetches while one download hangs. So each position has a single callback. Thread-safe.
  */
 public final class DownloadWaits {

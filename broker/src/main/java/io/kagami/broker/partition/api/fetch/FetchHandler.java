@@ -8,6 +8,8 @@ import io.kagami.broker.network.api.Handler;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.broker.partition.Replica;
+import io.kagami.broker.partition.api.disk.DiskReads;
+import io.kagami.broker.partition.api.disk.RequestReads;
 import io.kagami.broker.partition.api.fetch.FetchReader.Found;
 import io.kagami.broker.partition.api.fetch.FetchSessions.Turn;
 import io.kagami.broker.partition.api.fetch.FetchSessions.Wanted;
@@ -51,8 +53,8 @@ import org.apache.kafka.common.protocol.Errors;
  * <p>Consumers read up to the high watermark, from the leader unless {@link RackAwareReader} applies. Followers read up to the log end. Batches are never converted to an
  * older format.
  *
- * <p>A partition whose records are being read from the bucket has none in the response, and delays no other. If that read fails, its error does not end the
- * wait, so that clients do not retry in a tight loop.
+ * <p>A partition whose records are still being read from the disk or the bucket has none in the response. It delays the others only for a consumer, and
+ * only by {@link RequestReads#GRACE_MS}. If a read from the bucket fails, its error does not end the wait, so that clients do not retry in a tight loop.
  */
 public final class FetchHandler implements Handler {
     private static final byte READ_COMMITTED = 1;
@@ -64,13 +66,14 @@ public final class FetchHandler implements Handler {
     /** Nothing announces that a follower's lease has run out, so a fetch that waits there looks this often. */
     private static final long FOLLOWER_LOOK_MS = 500;
 
-    /** A fetch that has found nothing but offloaded records may wait this long, even if the client allows less, as by Kafka's default. */
-    private static final long BUCKET_WAIT_MS = 500;
+    /** A fetch that has found nothing but records that are being read may wait this long, even if the client allows less, as by Kafka's default. */
+    public static final long READ_WAIT_MS = 500;
 
     /** Where this broker can be reached by the clients of a listener. */
     public record Here(int nodeId, String host, int port) {}
 
     private final FetchReader reader;
+    private final DiskReads disks;
     /** Null if all consumers read from the leader. */
     private final RackAwareReader rackAware;
 
@@ -93,6 +96,7 @@ public final class FetchHandler implements Handler {
      */
     public FetchHandler(
             Partitions partitions,
+            DiskReads disks,
             Timer timer,
             int bytesMax,
             int sessionSlots,
@@ -103,6 +107,7 @@ public final class FetchHandler implements Handler {
             RackAwareReader rackAware) {
         this.rackAware = rackAware;
         this.throttle = throttle;
+        this.disks = disks;
         this.reader = new FetchReader(partitions);
         this.sessions = new FetchSessions(
                 sessionSlots,
@@ -210,12 +215,13 @@ public final class FetchHandler implements Handler {
             List<Wanted> asked = new ArrayList<>();
             List<Found> found = new ArrayList<>();
             Predicate<String> readable = readableTopics(session.access());
+            RequestReads reads = new RequestReads(disks, session, session, limit);
             long bytes = 0;
             boolean enough = turn.isEmpty();
             boolean missed = false;
             for (Wanted wanted : turn.partitions()) {
                 int left = (int) Math.max(0, Math.min(wanted.bytesMax(), limit - bytes));
-                Found each = read(wanted, readable, left, bytes == 0);
+                Found each = read(wanted, readable, new Room(reads, limit, left, bytes == 0));
                 if (follower != null && follower.park(turn, wanted, each)) {
                     continue;
                 }
@@ -226,14 +232,21 @@ public final class FetchHandler implements Handler {
                 enough |= (each.atOnce() && each.miss().isEmpty())
                         || (follower != null && wanted.lacksHighWatermark(each.data()));
             }
-            boolean needsBucket = missed && bytes == 0;
-            long leftMs = beganMs + Math.max(waitMs, needsBucket ? BUCKET_WAIT_MS : 0) - clock.millis();
-            boolean over = leftMs <= 0 || session.closed() || stopping.get();
-            if (enough || over || (bytes >= bytesMin && !needsBucket) || anyMore(found)) {
+            boolean needsRead = missed && bytes == 0;
+            long ageMs = clock.millis() - beganMs;
+            long leftMs = Math.max(waitMs, needsRead ? READ_WAIT_MS : 0) - ageMs;
+            boolean ending = session.closed() || stopping.get();
+            // Producers wait for what a follower fetches.
+            long graceMs = follower != null || ending || !reads.isWaiting()
+                    ? 0
+                    : Math.min(reads.graceMs(), waitMs + RequestReads.GRACE_MS - ageMs);
+            boolean due = enough || ending || leftMs <= 0 || (bytes >= bytesMin && !needsRead);
+            if (graceMs <= 0 && (due || anyMore(found))) {
                 if (bytes > 0 && !quota.test((int) bytes)) {
                     found.forEach(each -> withholdRecords(each.data()));
                 } else {
-                    found.forEach(each -> each.readAheadOn(session.executor()));
+                    reads.onSent();
+                    reads.readAhead();
                     if (inRack != null) {
                         rackAware.onSent(found);
                     }
@@ -243,21 +256,25 @@ public final class FetchHandler implements Handler {
             }
             found.forEach(each -> FetchReader.release(each.data()));
             round = new Round();
-            boolean onFollower = inRack != null && found.stream().anyMatch(Found::onFollower);
-            round.begin(asked, found, Math.min(leftMs, onFollower ? FOLLOWER_LOOK_MS : LOOK_MS));
+            if (graceMs > 0) {
+                round.beginGrace(reads, graceMs);
+            } else {
+                boolean onFollower = inRack != null && found.stream().anyMatch(Found::onFollower);
+                round.begin(asked, found, Math.min(leftMs, onFollower ? FOLLOWER_LOOK_MS : LOOK_MS));
+            }
             parked.add(this);
             if (stopping.get()) {
                 wake();
             }
         }
 
-        private Found read(Wanted wanted, Predicate<String> readable, int bytesMax, boolean atLeastOne) {
+        private Found read(Wanted wanted, Predicate<String> readable, Room room) {
             if (follower != null) {
-                return follower.read(wanted, round == null, bytesMax, atLeastOne);
+                return follower.read(wanted, round == null, room);
             }
             return inRack == null
-                    ? reader.read(wanted, readable, committed, bytesMax, atLeastOne)
-                    : rackAware.read(wanted, inRack, readable, bytesMax, atLeastOne);
+                    ? reader.read(wanted, readable, committed, room)
+                    : rackAware.read(wanted, inRack, readable, room);
         }
 
         void wake() {
@@ -311,6 +328,11 @@ public final class FetchHandler implements Handler {
             private final AtomicBoolean over = new AtomicBoolean();
             private final List<Runnable> cancels = new ArrayList<>();
             private Timeout timeout;
+
+            void beginGrace(RequestReads reads, long ms) {
+                timeout = timer.newTimeout(ignored -> wake(), ms, TimeUnit.MILLISECONDS);
+                reads.afterGrace(this::wake);
+            }
 
             void begin(List<Wanted> asked, List<Found> found, long ms) {
                 timeout = timer.newTimeout(ignored -> wake(), ms, TimeUnit.MILLISECONDS);

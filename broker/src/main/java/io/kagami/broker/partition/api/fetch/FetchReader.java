@@ -7,19 +7,17 @@ import io.kagami.broker.partition.api.fetch.FetchSessions.Named;
 import io.kagami.broker.partition.api.fetch.FetchSessions.Wanted;
 import io.kagami.broker.partition.core.Watermarks;
 import io.kagami.log.AbortedTxn;
-import io.kagami.log.LogSlice;
+import io.kagami.log.Fetched;
+import io.kagami.log.LogFetch.Kind;
 import io.kagami.log.LogView;
 import io.kagami.log.LogView.EpochEnd;
 import io.kagami.log.NotLocalException;
-import io.kagami.log.RemoteLog;
 import io.kagami.log.StaleViewException;
 import io.kagami.log.StorageFault;
 import io.kagami.protocol.codec.SliceRecords;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.apache.kafka.common.message.FetchResponseData.AbortedTransaction;
@@ -42,8 +40,7 @@ public final class FetchReader {
      * @param bytes of records
      * @param more whether the log goes on behind these bytes, so that waiting for an append has no point; ask before they are released
      * @param end the high watermark that was seen, for a follower the log end, or -1: where to wait for news
-     * @param readAhead see {@link LogSlice#readAhead}
-     * @param miss present if the records are in the bucket, and cannot be sent yet
+     * @param miss present if the records must first be read from the disk or the bucket
      */
     record Found(
             PartitionData data,
@@ -51,21 +48,14 @@ public final class FetchReader {
             int bytes,
             BooleanSupplier more,
             long end,
-            Optional<Runnable> readAhead,
             Optional<NotLocalException> miss) {
         Found(PartitionData data, Partition partition, int bytes, BooleanSupplier more, long end) {
-            this(data, partition, bytes, more, end, Optional.empty(), Optional.empty());
+            this(data, partition, bytes, more, end, Optional.empty());
         }
 
-        /** Reads ahead once the records are sent, while the consumer processes them. */
-        void readAheadOn(Executor connection) {
-            readAhead.ifPresent(task -> data.setRecords(((SliceRecords) data.records()).andThen(() -> {
-                try {
-                    connection.execute(task);
-                } catch (RejectedExecutionException stopped) {
-                    LOG.debug("No read-ahead of {}, because the broker has stopped", partition);
-                }
-            })));
+        /** No append changes this result. */
+        static Found missed(PartitionData data, Partition partition, NotLocalException miss) {
+            return new Found(data, partition, 0, () -> false, Long.MAX_VALUE, Optional.of(miss));
         }
 
         /** Answers without waiting. */
@@ -96,11 +86,7 @@ public final class FetchReader {
         this.partitions = partitions;
     }
 
-    /**
-     * @param bytesMax at most this many bytes
-     * @param atLeastOne but one whole batch however large
-     */
-    Found read(Wanted wanted, Predicate<String> readable, boolean committed, int bytesMax, boolean atLeastOne) {
+    Found read(Wanted wanted, Predicate<String> readable, boolean committed, Room room) {
         Named key = wanted.key();
         Optional<Partition> found = find(key);
         // The topic is checked before the partition, so that a denied client cannot tell whether either exists.
@@ -119,11 +105,11 @@ public final class FetchReader {
         }
         return partitions.isFenced()
                 ? failed(wanted, null, Errors.NOT_LEADER_OR_FOLLOWER)
-                : read(wanted, found.get(), committed, bytesMax, atLeastOne);
+                : read(wanted, found.get(), committed, room);
     }
 
     /** Of a replica that the client may read. */
-    static Found read(Wanted wanted, Partition partition, boolean committed, int bytesMax, boolean atLeastOne) {
+    static Found read(Wanted wanted, Partition partition, boolean committed, Room room) {
         if (!partition.readable()) {
             return failed(wanted, partition, Errors.KAFKA_STORAGE_ERROR);
         }
@@ -132,7 +118,7 @@ public final class FetchReader {
             return failed(wanted, partition, fenced);
         }
         try {
-            return readLog(wanted, partition, committed, bytesMax, atLeastOne);
+            return readLog(wanted, partition, committed, room);
         } catch (StorageFault | StaleViewException e) {
             logFailure(partition, wanted.offset(), e);
             return failed(wanted, partition, Errors.KAFKA_STORAGE_ERROR);
@@ -167,8 +153,7 @@ public final class FetchReader {
                 : partitions.absence(key.topic(), key.partition());
     }
 
-    private static Found readLog(
-            Wanted wanted, Partition partition, boolean committed, int bytesMax, boolean atLeastOne) {
+    private static Found readLog(Wanted wanted, Partition partition, boolean committed, Room room) {
         LogView view = partition.view();
         long limit = committed ? partition.committedReadLimit() : Partition.NO_LIMIT;
         Watermarks marks = partition.watermarks(view).stableBelow(limit, view.startOffset());
@@ -201,68 +186,36 @@ public final class FetchReader {
             return failed(wanted, partition, Errors.OFFSET_OUT_OF_RANGE);
         }
         long upper = committed ? Math.min(marks.lastStable(), limit) : marks.high();
-        if (offset >= upper || (bytesMax <= 0 && !atLeastOne)) {
+        if (offset >= upper || room.isFull()) {
             return new Found(data, partition, 0, () -> false, marks.high());
         }
         try {
-            Optional<LogSlice> slice = view.readForConsumer(offset, upper, Math.max(0, bytesMax), atLeastOne);
-            return slice.isEmpty()
-                    ? new Found(data, partition, 0, () -> false, marks.high())
-                    : withRecords(data, partition, view, slice.get(), committed, upper);
+            Fetched fetched = room.fetch(partition, view, wanted, Kind.ofConsumer(committed), upper);
+            if (committed) {
+                data.setAbortedTransactions(aborted(fetched));
+            }
+            SliceRecords records = records(fetched);
+            data.setRecords(records);
+            return new Found(data, partition, records.sizeInBytes(), () -> fetched.endsBelow(upper), marks.high());
         } catch (NotLocalException miss) {
             if (!miss.isDownloading()) {
                 logFailure(partition, offset, miss);
                 data = failed(wanted, partition, Errors.KAFKA_STORAGE_ERROR).data();
             }
-            // No append changes this result.
-            return new Found(data, partition, 0, () -> false, Long.MAX_VALUE, Optional.empty(), Optional.of(miss));
+            return Found.missed(data, partition, miss);
         }
     }
 
-    private static Found withRecords(
-            PartitionData data, Partition partition, LogView view, LogSlice bytes, boolean committed, long upper) {
-        try {
-            if (committed) {
-                data.setAbortedTransactions(aborted(view, bytes));
-            }
-            data.setRecords(new SliceRecords(bytes.channel(), bytes.position(), bytes.sizeInBytes(), bytes::close));
-            return new Found(
-                    data,
-                    partition,
-                    bytes.sizeInBytes(),
-                    () -> more(view, bytes, upper),
-                    data.highWatermark(),
-                    bytes.readAhead(),
-                    Optional.empty());
-        } catch (RuntimeException e) {
-            bytes.close();
-            throw e;
-        }
+    /** Takes over the lease. */
+    static SliceRecords records(Fetched fetched) {
+        return fetched.slice()
+                .map(bytes -> new SliceRecords(bytes.channel(), bytes.position(), bytes.sizeInBytes(), bytes::close))
+                .orElse(EMPTY);
     }
 
-    /** Whether the log goes on behind the slice, below the limit: in a later segment, or beyond the byte limit. */
-    public static boolean more(LogView view, LogSlice slice, long upper) {
-        if (slice instanceof RemoteLog.Slice cached) {
-            return cached.endOffset() < upper;
-        }
-        Optional<LogSlice> last;
-        try {
-            last = view.read(upper - 1, upper, 1, true);
-        } catch (StaleViewException | StorageFault e) {
-            return true; // The log has changed or is damaged later on, so the response should not wait.
-        }
-        if (last.isEmpty()) {
-            return false;
-        }
-        try (LogSlice tail = last.get()) {
-            return tail.channel() != slice.channel()
-                    || tail.position() + tail.sizeInBytes() > slice.position() + slice.sizeInBytes();
-        }
-    }
-
-    public static List<AbortedTransaction> aborted(LogView view, LogSlice slice) {
+    public static List<AbortedTransaction> aborted(Fetched fetched) {
         List<AbortedTransaction> listed = new ArrayList<>();
-        for (AbortedTxn each : view.abortedIn(slice)) {
+        for (AbortedTxn each : fetched.aborted()) {
             listed.add(new AbortedTransaction().setProducerId(each.producerId()).setFirstOffset(each.firstOffset()));
         }
         return listed;

@@ -11,7 +11,7 @@ import io.kagami.broker.partition.core.FollowerFetch;
 import io.kagami.broker.partition.core.PrefixCodec;
 import io.kagami.broker.partition.core.ReadLease;
 import io.kagami.broker.partition.replication.ReplicationThrottle;
-import io.kagami.log.LogSlice;
+import io.kagami.log.LogFetch.Kind;
 import io.kagami.log.LogView;
 import io.kagami.log.LogView.EpochEnd;
 import io.kagami.log.NotLocalException;
@@ -46,7 +46,7 @@ final class FollowerReader {
     }
 
     /** @param arrived false when a waiting request is read again, which says nothing new about the follower */
-    Found read(Wanted wanted, boolean arrived, int bytesMax, boolean atLeastOne) {
+    Found read(Wanted wanted, boolean arrived, Room room) {
         Partition partition = reader.find(wanted.key()).orElse(null);
         if (!(partition instanceof Replica replica)
                 || !isPeer
@@ -76,8 +76,8 @@ final class FollowerReader {
             return FetchReader.failed(wanted, replica, fenced);
         }
         try {
-            return readLog(wanted, replica, view, arrived, bytesMax, atLeastOne);
-        } catch (StorageFault | StaleViewException | NotLocalException e) {
+            return readLog(wanted, replica, view, arrived, room);
+        } catch (StorageFault | StaleViewException e) {
             FetchReader.logFailure(replica, wanted.offset(), e);
             return FetchReader.failed(wanted, replica, Errors.KAFKA_STORAGE_ERROR);
         } catch (IllegalArgumentException segmentRemoved) {
@@ -116,8 +116,7 @@ final class FollowerReader {
                 ReadLease.isServing(wanted.highWatermark()));
     }
 
-    private Found readLog(
-            Wanted wanted, Replica replica, LogView view, boolean arrived, int bytesMax, boolean atLeastOne) {
+    private Found readLog(Wanted wanted, Replica replica, LogView view, boolean arrived, Room room) {
         long offset = wanted.offset();
         PartitionData data = new PartitionData()
                 .setPartitionIndex(replica.partition())
@@ -128,6 +127,7 @@ final class FollowerReader {
                 : Divergence.find(view, offset, wanted.lastFetchedEpoch());
         FollowerFetch fetch = fetchOf(wanted);
         SliceRecords records = FetchReader.empty();
+        NotLocalException miss = null;
         if (diverging.isPresent() && awaitsRepairAt(view, diverging.get().endOffset())) {
             // The epochs of the damaged batches may be unknown, and the follower may have their only copy.
             return FetchReader.failed(wanted, replica, Errors.KAFKA_STORAGE_ERROR);
@@ -148,15 +148,21 @@ final class FollowerReader {
                 replica.role().onFetch(fetch);
             }
             if (offset < view.localStartOffset()) {
-                records = prefix(data, replica, view, atLeastOne ? Integer.MAX_VALUE : bytesMax);
+                records = prefix(data, replica, view, room.atLeastOne() ? Integer.MAX_VALUE : room.bytesMax());
             } else {
                 LeaderResponse.putRemovals(data, offset, view.removals());
-                records = records(replica, view, offset, bytesMax, atLeastOne, verified);
+                try {
+                    records = records(replica, view, wanted, room, verified);
+                } catch (NotLocalException loading) {
+                    miss = loading;
+                }
             }
         }
         LeaderResponse.putStartDigest(data, view);
-        data.setHighWatermark(replica.watermarks(view).high());
-        return new Found(data.setRecords(records), replica, records.sizeInBytes(), () -> false, view.endOffset());
+        data.setHighWatermark(replica.watermarks(view).high()).setRecords(records);
+        return miss != null
+                ? Found.missed(data, replica, miss)
+                : new Found(data, replica, records.sizeInBytes(), () -> false, view.endOffset());
     }
 
     /** Unlike in Kafka, the response has all that the follower needs to continue at the local start offset, so replication needs no bucket. */
@@ -196,31 +202,21 @@ final class FollowerReader {
                 .anyMatch(range -> range.isPending() && range.startOffset() <= offset && offset <= range.endOffset());
     }
 
-    private SliceRecords records(
-            Replica replica, LogView view, long offset, int bytesMax, boolean atLeastOne, boolean verified) {
-        if (offset == view.endOffset() || (bytesMax <= 0 && !atLeastOne)) {
+    private SliceRecords records(Replica replica, LogView view, Wanted wanted, Room room, boolean verified) {
+        if (wanted.offset() == view.endOffset() || room.isFull()) {
             return FetchReader.empty();
         }
         boolean throttled = throttle.applies(replica, follower);
         if (throttled && throttle.delayMs() > 0) {
             return FetchReader.empty();
         }
-        SliceRecords records = view.readRecent(offset, bytesMax, atLeastOne, verified)
+        Kind kind = verified ? Kind.VERIFIED : Kind.FOLLOWER;
+        SliceRecords records = view.readRecent(wanted.offset(), room.bytesMax(), room.atLeastOne(), verified)
                 .map(recent -> new SliceRecords(recent.bytes(), recent.release()))
-                .orElseGet(() -> fromFile(view, offset, bytesMax, atLeastOne, verified));
+                .orElseGet(() -> FetchReader.records(room.fetch(replica, view, wanted, kind, view.endOffset())));
         if (throttled) {
             throttle.spend(records.sizeInBytes());
         }
         return records;
-    }
-
-    private static SliceRecords fromFile(
-            LogView view, long offset, int bytesMax, boolean atLeastOne, boolean verified) {
-        Optional<LogSlice> slice = verified
-                ? view.readVerified(offset, view.endOffset(), bytesMax, atLeastOne)
-                : view.read(offset, view.endOffset(), bytesMax, atLeastOne);
-        return slice.map(
-                        bytes -> new SliceRecords(bytes.channel(), bytes.position(), bytes.sizeInBytes(), bytes::close))
-                .orElse(FetchReader.empty());
     }
 }

@@ -5,6 +5,8 @@ import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.network.Session;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
+import io.kagami.broker.partition.api.disk.DiskReads;
+import io.kagami.broker.partition.api.disk.RequestReads;
 import io.kagami.broker.partition.core.Watermarks;
 import io.kagami.log.LogView;
 import io.kagami.log.LogView.EpochEnd;
@@ -24,6 +26,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
@@ -65,11 +68,16 @@ public final class OffsetsHandler {
     /** Kafka's default for a client's request timeout. */
     private static final int TIMEOUT_MS_MAX = 30_000;
 
+    /** Bounds the searches that one connection has under way on a disk. */
+    private static final int SEARCH_BYTES_MAX = 16 << 20;
+
     private final Partitions partitions;
+    private final DiskReads disks;
     private final Timer timer;
     private final int inflatedBytesMax;
 
-    public OffsetsHandler(Partitions partitions, Timer timer, int inflatedBytesMax) {
+    public OffsetsHandler(Partitions partitions, DiskReads disks, Timer timer, int inflatedBytesMax) {
+        this.disks = disks;
         this.timer = timer;
         this.partitions = partitions;
         this.inflatedBytesMax = inflatedBytesMax;
@@ -81,6 +89,7 @@ public final class OffsetsHandler {
         boolean committed = body.isolationLevel() == READ_COMMITTED;
         ListOffsetsResponseData response = new ListOffsetsResponseData();
         WaitingLookups lookups = new WaitingLookups(session);
+        Supplier<RequestReads> reads = () -> new RequestReads(disks, session, lookups, SEARCH_BYTES_MAX);
         Map<String, Set<Integer>> searched = new HashMap<>();
         for (ListOffsetsTopic topic : body.topics()) {
             Set<Integer> seen = new HashSet<>();
@@ -101,7 +110,7 @@ public final class OffsetsHandler {
                             .add(offsetError(wanted, repeated ? Errors.INVALID_REQUEST : Errors.REQUEST_TIMED_OUT));
                     if (!repeated) {
                         lookups.run(() -> answers.partitions()
-                                .set(index, listOne(topic.name(), wanted, request.version(), committed)));
+                                .set(index, listOne(topic.name(), wanted, request.version(), committed, reads.get())));
                     }
                 } else if (seen.remove(wanted.partitionIndex())) {
                     answers.partitions().add(offsetError(wanted, Errors.INVALID_REQUEST));
@@ -115,7 +124,7 @@ public final class OffsetsHandler {
     }
 
     private ListOffsetsPartitionResponse listOne(
-            String topic, ListOffsetsPartition wanted, short version, boolean committed) {
+            String topic, ListOffsetsPartition wanted, short version, boolean committed, RequestReads reads) {
         if (wanted.timestamp() < 0 && version < sinceVersion(wanted.timestamp())) {
             return offsetError(wanted, Errors.UNSUPPORTED_VERSION);
         }
@@ -134,7 +143,7 @@ public final class OffsetsHandler {
                     version >= OFFSET_NOT_AVAILABLE_FROM ? Errors.OFFSET_NOT_AVAILABLE : Errors.LEADER_NOT_AVAILABLE);
         }
         try {
-            ListOffsetsPartitionResponse answer = lookUp(found.get(), wanted, committed);
+            ListOffsetsPartitionResponse answer = lookUp(found.get(), wanted, committed, reads);
             return version < EPOCH_FROM ? answer.setLeaderEpoch(UNKNOWN) : answer;
         } catch (NotLocalException miss) {
             if (miss.isDownloading()) {
@@ -142,7 +151,7 @@ public final class OffsetsHandler {
             }
             LOG.debug("The lookup of time {} in {} cannot read the bucket", wanted.timestamp(), found.get(), miss);
             return offsetError(wanted, Errors.KAFKA_STORAGE_ERROR);
-        } catch (StorageFault | StaleViewException | IOException e) {
+        } catch (StorageFault | StaleViewException e) {
             LOG.warn("looking up time {} in {} failed: {}", wanted.timestamp(), found.get(), e.getMessage(), e);
             return offsetError(wanted, Errors.KAFKA_STORAGE_ERROR);
         } catch (MalformedRecords e) {
@@ -168,8 +177,8 @@ public final class OffsetsHandler {
         return timestamp == EARLIEST_PENDING_UPLOAD ? 11 : Integer.MAX_VALUE;
     }
 
-    private ListOffsetsPartitionResponse lookUp(Partition partition, ListOffsetsPartition wanted, boolean committed)
-            throws IOException {
+    private ListOffsetsPartitionResponse lookUp(
+            Partition partition, ListOffsetsPartition wanted, boolean committed, RequestReads reads) {
         LogView view = partition.view();
         Watermarks marks = partition.watermarks(view);
         long end = committed
@@ -188,9 +197,16 @@ public final class OffsetsHandler {
         if (timestamp == LATEST_TIERED || timestamp == EARLIEST_PENDING_UPLOAD) {
             return tiered(wanted, partition, view);
         }
+        return reads.search(
+                partition, view, timestamp, ListOffsetsPartitionResponse.class, () -> search(wanted, view, end));
+    }
+
+    /** Waits for the disk. */
+    private ListOffsetsPartitionResponse search(ListOffsetsPartition wanted, LogView view, long end)
+            throws IOException {
         TimeLookup lookup = new TimeLookup(view, inflatedBytesMax);
         Optional<TimestampOffset> hit =
-                timestamp == MAX_TIMESTAMP ? lookup.largest() : lookup.firstAtOrAfter(timestamp);
+                wanted.timestamp() == MAX_TIMESTAMP ? lookup.largest() : lookup.firstAtOrAfter(wanted.timestamp());
         return hit.filter(each -> each.offset() < end)
                 .map(each -> offset(wanted, each.offset(), each.timestampMs(), view.epochAt(each.offset())))
                 .orElseGet(() -> offset(wanted, UNKNOWN, UNKNOWN, UNKNOWN));

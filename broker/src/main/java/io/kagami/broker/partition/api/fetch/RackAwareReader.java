@@ -59,21 +59,21 @@ public final class RackAwareReader {
     }
 
     /** As {@link FetchReader#read}. */
-    Found read(Wanted wanted, Client client, Predicate<String> readable, int bytesMax, boolean atLeastOne) {
+    Found read(Wanted wanted, Client client, Predicate<String> readable, Room room) {
         ClusterImage image = partitions.image();
         TopicImage topic = topicOf(image, wanted.key()).orElse(null);
         if (topic == null || !readable.test(topic.name())) {
-            return reader.read(wanted, readable, client.committed(), bytesMax, atLeastOne);
+            return reader.read(wanted, readable, client.committed(), room);
         }
         PartitionImage partition = topic.partition(wanted.key().partition());
         boolean near = isInRack(image.brokers(), self, client);
         if (partition.ledBy(self)) {
             Optional<Integer> follower = near ? Optional.empty() : select(wanted, client, image.brokers(), partition);
             if (follower.isEmpty()) {
-                return reader.read(wanted, readable, client.committed(), bytesMax, atLeastOne);
+                return reader.read(wanted, readable, client.committed(), room);
             }
             // A read of no bytes still checks the epoch and the offset.
-            Found checked = reader.read(wanted, readable, client.committed(), 0, false);
+            Found checked = reader.read(wanted, readable, client.committed(), room.none());
             return checked.atOnce() ? checked : redirect(checked, follower.get(), toFollower);
         }
         Errors fenced = EpochAnswers.fence(wanted.currentLeaderEpoch(), partition.leaderEpoch());
@@ -86,7 +86,7 @@ public final class RackAwareReader {
         if (near
                 && partitions.replica(topic.name(), wanted.key().partition()).orElse(null) instanceof Replica replica
                 && replica.topicId().equals(topic.id())) {
-            Optional<Found> served = serve(wanted, replica, partition.leaderEpoch(), client, bytesMax, atLeastOne);
+            Optional<Found> served = serve(wanted, replica, partition.leaderEpoch(), client, room);
             if (served.isPresent()) {
                 return served.get();
             }
@@ -121,12 +121,11 @@ public final class RackAwareReader {
                 .findFirst();
     }
 
-    private Optional<Found> serve(
-            Wanted wanted, Replica replica, int leaderEpoch, Client client, int bytesMax, boolean atLeastOne) {
+    private Optional<Found> serve(Wanted wanted, Replica replica, int leaderEpoch, Client client, Room room) {
         if (!mayServe(replica, leaderEpoch) || wanted.offset() > replica.view().endOffset()) {
             return Optional.empty();
         }
-        Found found = FetchReader.read(wanted, replica, client.committed(), bytesMax, atLeastOne);
+        Found found = FetchReader.read(wanted, replica, client.committed(), room);
         Errors error = Errors.forCode(found.data().errorCode());
         if (error != Errors.NONE && error != Errors.OFFSET_OUT_OF_RANGE) {
             replica.role().suspendLease(Platform.nanoTime());

@@ -7,7 +7,7 @@ import io.netty.util.Timer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** The lookups of one ListOffsets request. Each is repeated after the downloads that it needs. Runs on the connection's thread, which never waits. */
+/** The lookups of one ListOffsets request. Each is repeated after the reads from a disk or the bucket that it needs. Runs on the connection's thread, which never waits. */
 final class WaitingLookups {
     private final Session session;
     private final CompletableFuture<Void> done = new CompletableFuture<>();

@@ -9,6 +9,7 @@ import io.kagami.broker.metadata.core.Mirroring;
 import io.kagami.broker.metadata.core.PartitionImage;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.metadata.core.TopicsOnlyImage;
+import io.kagami.broker.network.Session;
 import io.kagami.broker.partition.Cleanable;
 import io.kagami.broker.partition.DirectoryEvidence;
 import io.kagami.broker.partition.LeaderResponse;
@@ -16,6 +17,9 @@ import io.kagami.broker.partition.LocalNode;
 import io.kagami.broker.partition.PartitionLoops;
 import io.kagami.broker.partition.PartitionTable;
 import io.kagami.broker.partition.Replica;
+import io.kagami.broker.partition.api.disk.DiskReads;
+import io.kagami.broker.partition.api.disk.RequestReads;
+import io.kagami.broker.partition.api.fetch.FetchReader.Found;
 import io.kagami.broker.partition.api.fetch.FetchSessions.Named;
 import io.kagami.broker.partition.api.fetch.FetchSessions.Wanted;
 import io.kagami.broker.partition.core.ReadLease;
@@ -40,6 +44,7 @@ import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.records.RecordBatches;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -177,8 +182,9 @@ final class CompactedReplicas implements AutoCloseable {
                         List.of(partition),
                         null,
                         Forwarding.NONE)));
-        Stream.of(nodes).filter(node -> node != null).forEach(node -> node.table()
-                .follow(before, image));
+        Stream.of(nodes)
+                .filter(node -> node != null)
+                .forEach(node -> node.table().follow(before, image));
     }
 
     private void start(int id) {
@@ -312,14 +318,13 @@ final class CompactedReplicas implements AutoCloseable {
                 view.lastEpoch(),
                 view.startOffset(),
                 ReadLease.NO_OFFER);
-        PartitionData data = new FollowerReader(
-                        new FetchReader(nodes[leader].table()),
-                        ReplicationThrottle.NONE,
-                        id,
-                        nodes[id].brokerEpoch(),
-                        true)
-                .read(wanted, true, bytes, true)
-                .data();
+        FollowerReader reader = new FollowerReader(
+                new FetchReader(nodes[leader].table()), ReplicationThrottle.NONE, id, nodes[id].brokerEpoch(), true);
+        Session connection = new Session(new InetSocketAddress(0), "TEST");
+        DiskReads disks = new DiskReads(() -> Runnable::run);
+        Room room = new Room(new RequestReads(disks, connection, connection, bytes), bytes, bytes, true);
+        Found first = reader.read(wanted, true, room);
+        PartitionData data = (first.miss().isEmpty() ? first : reader.read(wanted, false, room)).data();
         Errors error = Errors.forCode(data.errorCode());
         if (error == Errors.NONE || error == Errors.OFFSET_OUT_OF_RANGE) {
             copies += error == Errors.NONE ? 0 : 1;

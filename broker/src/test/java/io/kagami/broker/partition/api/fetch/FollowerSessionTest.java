@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.network.Session;
 import io.kagami.broker.partition.LeaderNode;
+import io.kagami.broker.partition.api.disk.DiskReads;
 import io.kagami.broker.partition.replication.ReplicationThrottle;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.codec.SliceRecords;
@@ -14,7 +15,9 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
@@ -36,6 +39,7 @@ class FollowerSessionTest {
 
     private final HashedWheelTimer timer = new HashedWheelTimer();
     private final Session connection = new Session(new InetSocketAddress(0), "TEST");
+    private final Queue<Runnable> diskTasks = new ConcurrentLinkedQueue<>();
     private LeaderNode leader;
     private FetchHandler handler;
     private int sessionId;
@@ -46,6 +50,7 @@ class FollowerSessionTest {
         leader = new LeaderNode(directory);
         handler = new FetchHandler(
                 leader.partitions(),
+                new DiskReads(() -> diskTasks::add),
                 timer,
                 1 << 20,
                 10,
@@ -152,23 +157,27 @@ class FollowerSessionTest {
     }
 
     @Test
-    void aConsumerOfColdBatchesGetsAReadAheadOnceItsResponseIsSent() {
+    void eachFetchOfClosedFilesNeedsALoadAndIsFollowedByAReadAhead() {
         leader.append(0);
         leader.append(0);
         fetch(at(0, 2));
-        leader.checkpoint();
-        List<Runnable> tasks = new ArrayList<>();
+        IntStream.range(0, 3).forEach(idle -> leader.checkpoint());
         FetchRequestData body = new FetchRequestData()
                 .setMaxBytes(1)
                 .setTopics(List.of(new FetchTopic().setTopicId(LeaderNode.TOPIC).setPartitions(List.of(at(0, 0)))));
         Request request = new Request(null, new RequestHeaderData().setRequestApiVersion((short) 18), body, null, 0);
+        Session consumer = new Session(new InetSocketAddress(0), "TEST");
 
-        ApiMessage response = handler.handle(request, new Session(new InetSocketAddress(0), "TEST", tasks::add))
-                .toCompletableFuture()
-                .join();
-        assertThat(tasks).isEmpty();
-        SliceRecords.releaseAll(response);
-        assertThat(tasks).hasSize(1);
+        for (int i = 0; i < 2; i++) {
+            CompletableFuture<ApiMessage> response =
+                    handler.handle(request, consumer).toCompletableFuture();
+            assertThat(response).isNotDone();
+            diskTasks.remove().run();
+            assertThat(response).isDone();
+            SliceRecords.releaseAll(response.join());
+            diskTasks.remove().run();
+            assertThat(diskTasks).isEmpty();
+        }
     }
 
     @Test

@@ -183,15 +183,14 @@ final class Failover {
 
     private void persist(Invariant promise, String what, Runnable attempt) {
         long deadlineMs = world.nowMs() + PATIENCE_MS;
-        // A node whose disk hangs may never respond, so another is always asked.
-        for (boolean first = true; ; first = false) {
+        while (true) {
             try {
                 attempt.run();
                 return;
             } catch (RequestFailed e) {
                 world.world.note("EVENT", what + " failed: " + e.getMessage());
                 world.auditor.require(
-                        first || world.nowMs() < deadlineMs,
+                        world.nowMs() < deadlineMs,
                         promise,
                         () -> what + " fails with " + e.getMessage() + "; " + Health.describe(world.world));
                 world.applications.client.backOff();
