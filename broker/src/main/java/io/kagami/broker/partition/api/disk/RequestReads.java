@@ -77,12 +77,12 @@ public final class RequestReads {
      * @param whole what to read from the disk: the same or more, whatever the other partitions have
      */
     public Fetched fetch(Partition partition, LogView view, LogFetch wanted, LogFetch whole) {
-        LogFetches fetches = view.fetches(task -> disks.of(view.logDirectory()).execute(task));
+        LogFetches fetches = view.fetches(task -> disks.fetches(view.logDirectory()).execute(task));
         return fetches.cached(wanted).orElseGet(() -> fromDisk(partition, view, fetches, wanted, whole));
     }
 
     private Fetched fromDisk(Partition partition, LogView view, LogFetches fetches, LogFetch wanted, LogFetch whole) {
-        DirectoryReads directory = disks.of(view.logDirectory());
+        DirectoryReads directory = disks.fetches(view.logDirectory());
         Kind kind = whole.kind() == Kind.FOLLOWER ? Kind.VERIFIED : whole.kind();
         Key key = key(partition, new Range(kind, whole.offset(), whole.bytesMax()));
         DiskRead read = outcome(directory, key, view);
@@ -114,7 +114,7 @@ public final class RequestReads {
      * @param name equal for equal searches
      */
     public <T> T search(Partition partition, LogView view, Object name, Class<T> type, Search<T> search) {
-        DirectoryReads directory = disks.of(view.logDirectory());
+        DirectoryReads directory = disks.searches(view.logDirectory());
         Key key = key(partition, name);
         DiskRead read = outcome(directory, key, view);
         if (read == null) {

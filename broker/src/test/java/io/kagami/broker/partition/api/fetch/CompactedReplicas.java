@@ -321,7 +321,7 @@ final class CompactedReplicas implements AutoCloseable {
         FollowerReader reader = new FollowerReader(
                 new FetchReader(nodes[leader].table()), ReplicationThrottle.NONE, id, nodes[id].brokerEpoch(), true);
         Session connection = new Session(new InetSocketAddress(0), "TEST");
-        DiskReads disks = new DiskReads(() -> Runnable::run);
+        DiskReads disks = new DiskReads((name, threads) -> Runnable::run);
         Room room = new Room(new RequestReads(disks, connection, connection, bytes), bytes, bytes, true);
         Found first = reader.read(wanted, true, room);
         PartitionData data = (first.miss().isEmpty() ? first : reader.read(wanted, false, room)).data();

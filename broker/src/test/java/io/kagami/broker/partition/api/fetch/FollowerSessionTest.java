@@ -50,7 +50,7 @@ class FollowerSessionTest {
         leader = new LeaderNode(directory);
         handler = new FetchHandler(
                 leader.partitions(),
-                new DiskReads(() -> diskTasks::add),
+                new DiskReads((name, threads) -> diskTasks::add),
                 timer,
                 1 << 20,
                 10,
