@@ -7,7 +7,8 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /**
- * The records exist, but are not at hand: they are neither on this disk nor cached, or another thread is reading them from the disk. This is neither a {@link StorageFault} nor an offset out of range, so that no caller
+ * The records exist, but are not at hand: they are neither on this disk nor cached, or another thread is reading them from the disk.
+ * This is neither a {@link StorageFault} nor an offset out of range, so that no caller
  * takes it for damage or for a deletion.
  */
 public final class NotLocalException extends RuntimeException {

@@ -36,6 +36,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
@@ -147,7 +149,12 @@ class ReadCommittedTest {
         body.setTopics(List.of(new FetchTopic()
                 .setTopic("t")
                 .setPartitions(List.of(wanted.setPartition(0).setPartitionMaxBytes(1 << 20)))));
-        return fetches.handle(request(ApiKeys.FETCH, 12, body), session).toCompletableFuture();
+        return onConnection(() -> fetches.handle(request(ApiKeys.FETCH, 12, body), session));
+    }
+
+    /** Returns when the handler has taken its first look. */
+    private CompletableFuture<ApiMessage> onConnection(Supplier<CompletionStage<ApiMessage>> handler) {
+        return CompletableFuture.supplyAsync(handler, connection).join().toCompletableFuture();
     }
 
     private static PartitionData only(ApiMessage response) {
@@ -166,7 +173,7 @@ class ReadCommittedTest {
                 .setPartitions(
                         List.of(new ListOffsetsPartition().setPartitionIndex(0).setTimestamp(timestamp)))));
         ListOffsetsResponseData answer =
-                (ListOffsetsResponseData) get(offsets.listOffsets(request(ApiKeys.LIST_OFFSETS, 7, body), session));
+                (ListOffsetsResponseData) get(onConnection(() -> offsets.listOffsets(request(ApiKeys.LIST_OFFSETS, 7, body), session)));
         return answer.topics().get(0).partitions().get(0);
     }
 

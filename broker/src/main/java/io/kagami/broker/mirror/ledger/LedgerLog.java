@@ -29,6 +29,7 @@ import io.kagami.protocol.MirrorMessages.LedgerEntryState;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.ledger.LedgerJson;
 import io.kagami.protocol.ledger.Receipt;
+import io.kagami.protocol.platform.Platform;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
@@ -45,6 +46,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.function.LongConsumer;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
@@ -62,6 +64,9 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
     private final LedgerMeters meters;
     private final LedShards<Adds, Index> shards;
     private final InstantSource clock;
+
+    /** The callers include network threads, which must not wait for the disk. It ends when it is idle. */
+    private final Executor reads = Platform.current().newPool("ledger-read", 1);
 
     /** The entries that the metadata adds, by ID. */
     private volatile Map<Uuid, Subject> incidentEntries = Map.of();
@@ -331,7 +336,9 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
                     requireLeader(sender, entry);
                     return adds.add(LedgerKeys.identity(entry), text, entry);
                 })
-                .thenApply(found -> found.text() != null ? found.text() : textAt(shard.partition(), found));
+                .thenCompose(found -> found.text() != null
+ ? CompletableFuture.completedFuture(found.text())
+ : CompletableFuture.supplyAsync(() -> textAt(shard.partition(), found), reads));
     }
 
     private void requireLeader(int sender, LedgerEntry entry) {
@@ -565,7 +572,7 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
 
     @Override
     public CompletionStage<Page> read(long fromOffset, boolean receipts) {
-        return readable().thenApply(shard -> page(shard.partition(), fromOffset, receipts));
+        return readable().thenApplyAsync(shard -> page(shard.partition(), fromOffset, receipts), reads);
     }
 
     /** A log with one replica can be read even if it takes no writes, as when its disk is full. */

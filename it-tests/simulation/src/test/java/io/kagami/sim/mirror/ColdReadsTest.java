@@ -7,6 +7,7 @@ import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.client.Reply;
 import io.kagami.sim.client.ShareMember;
 import io.kagami.sim.disk.DiskCall;
+import io.kagami.sim.world.Machine;
 import io.kagami.sim.world.Node;
 import java.util.List;
 import java.util.Map;
@@ -15,6 +16,7 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData;
 import org.apache.kafka.common.message.DescribeLogDirsResponseData;
 import org.apache.kafka.common.message.FetchRequestData;
@@ -23,6 +25,8 @@ import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListOffsetsResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -32,6 +36,9 @@ class ColdReadsTest extends PartitionScenarios {
     private static final TopicPartition HUNG = new TopicPartition(TOPIC, 0);
     private static final TopicPartition HEALTHY = new TopicPartition(TOPIC, 1);
     private static final int RECORDS = 3;
+    /** Most pages have no batch header, and the next append gets no index entry. */
+    private static final List<Integer> RECORD_BYTES = List.of(40_000, 40_000, 4_000);
+
     private static final long COLD_MS = 13_000;
 
     private Node node;
@@ -42,7 +49,10 @@ class ColdReadsTest extends PartitionScenarios {
             node = world.world.node(1);
             world.applications.admin.createTopic(TOPIC, 2, 1, Map.of());
             for (int i = 0; i < 2 * RECORDS; i++) {
-                world.applications.produce(TOPIC, i % 2);
+                TopicPartition partition = new TopicPartition(TOPIC, i % 2);
+                SimpleRecord record = new SimpleRecord(Machine.EPOCH_MS, new byte[RECORD_BYTES.get(i / 2)]);
+                world.applications.retry(() -> world.applications.records.produce(
+                        partition, null, MemoryRecords.withRecords(Compression.NONE, record)));
             }
             assertThat(directoryOf(HUNG)).isNotEqualTo(directoryOf(HEALTHY));
             world.run(COLD_MS);
@@ -111,6 +121,7 @@ class ColdReadsTest extends PartitionScenarios {
         withColdRecords(() -> {
             mirror(2);
             assertThat(fetchBoth()).containsExactly(0, 1);
+            world.run(COLD_MS);
             hang(call -> call == DiskCall.READ);
             CompletableFuture<Reply> fetch = send(connect(), fetchRequest(8_000, 1));
             CompletableFuture<Reply> search = send(connect(), searchByTime(HUNG));

@@ -77,7 +77,8 @@ public final class RequestReads {
      * @param whole what to read from the disk: the same or more, whatever the other partitions have
      */
     public Fetched fetch(Partition partition, LogView view, LogFetch wanted, LogFetch whole) {
-        LogFetches fetches = view.fetches(task -> disks.fetches(view.logDirectory()).execute(task));
+        LogFetches fetches =
+                view.fetches(task -> disks.fetches(view.logDirectory()).execute(task));
         return fetches.cached(wanted).orElseGet(() -> fromDisk(partition, view, fetches, wanted, whole));
     }
 
@@ -109,7 +110,7 @@ public final class RequestReads {
     }
 
     /**
-     * Returns what the search has returned on a thread of the view's directory, or throws what it has thrown.
+     * Returns what the search has returned on a thread of the view's directory, once. What it has thrown is thrown until {@link #onSent}.
      *
      * @param name equal for equal searches
      */
@@ -120,8 +121,9 @@ public final class RequestReads {
         if (read == null) {
             throw start(directory, key, new Work(partition, view, 0, () -> false, search::unchecked));
         }
+        T found = read.outcome(type);
         directory.forget(key, read);
-        return read.outcome(type);
+        return found;
     }
 
     private Key key(Partition partition, Object what) {

@@ -147,15 +147,15 @@ final class FollowerReader {
             if (arrived) {
                 replica.role().onFetch(fetch);
             }
-            if (offset < view.localStartOffset()) {
-                records = prefix(data, replica, view, room.atLeastOne() ? Integer.MAX_VALUE : room.bytesMax());
-            } else {
-                LeaderResponse.putRemovals(data, offset, view.removals());
-                try {
+            try {
+                if (offset < view.localStartOffset()) {
+                    records = prefix(data, replica, view, room);
+                } else {
+                    LeaderResponse.putRemovals(data, offset, view.removals());
                     records = records(replica, view, wanted, room, verified);
-                } catch (NotLocalException loading) {
-                    miss = loading;
                 }
+            } catch (NotLocalException loading) {
+                miss = loading;
             }
         }
         LeaderResponse.putStartDigest(data, view);
@@ -166,18 +166,23 @@ final class FollowerReader {
     }
 
     /** Unlike in Kafka, the response has all that the follower needs to continue at the local start offset, so replication needs no bucket. */
-    private static SliceRecords prefix(PartitionData data, Replica replica, LogView view, int bytesMax) {
-        Optional<ByteBuffer> bytes = replica.evictedPrefix()
-                .filter(prefix -> prefix.range().endOffset() == view.localStartOffset())
-                .map(PrefixCodec::write)
-                .filter(written -> written.remaining() <= bytesMax);
-        if (bytes.isEmpty()) {
-            return FetchReader
-                    .empty(); // As with a batch that does not fit, the partition has its turn in a later response.
+    private static SliceRecords prefix(PartitionData data, Replica replica, LogView view, Room room) {
+        if (room.isFull()) {
+            return FetchReader.empty();
+        }
+        long endOffset = view.localStartOffset();
+        ByteBuffer bytes = room.reads()
+                .search(replica, view, endOffset, ByteBuffer.class, () -> replica.evictedPrefix()
+                        .filter(prefix -> prefix.range().endOffset() == endOffset)
+                        .map(PrefixCodec::write)
+                        .orElse(null));
+        if (bytes == null || (!room.atLeastOne() && bytes.remaining() > room.bytesMax())) {
+            // As with a batch that does not fit, the partition has its turn in a later response.
+            return FetchReader.empty();
         }
         data.setErrorCode(Errors.OFFSET_MOVED_TO_TIERED_STORAGE.code());
         LeaderResponse.putRemovals(data, 0, view.removals());
-        return new SliceRecords(bytes.get(), () -> {});
+        return new SliceRecords(bytes, () -> {});
     }
 
     /** A follower of any version responds to OFFSET_OUT_OF_RANGE by emptying its log and fetching from the leader's log start. */
