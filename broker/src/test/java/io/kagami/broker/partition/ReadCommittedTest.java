@@ -36,8 +36,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.concurrent.CompletionStage;
-import java.util.function.Supplier;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
@@ -45,9 +43,11 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
@@ -172,8 +172,8 @@ class ReadCommittedTest {
                 .setName("t")
                 .setPartitions(
                         List.of(new ListOffsetsPartition().setPartitionIndex(0).setTimestamp(timestamp)))));
-        ListOffsetsResponseData answer =
-                (ListOffsetsResponseData) get(onConnection(() -> offsets.listOffsets(request(ApiKeys.LIST_OFFSETS, 7, body), session)));
+        ListOffsetsResponseData answer = (ListOffsetsResponseData) get(
+                onConnection(() -> offsets.listOffsets(request(ApiKeys.LIST_OFFSETS, 7, body), session)));
         return answer.topics().get(0).partitions().get(0);
     }
 

@@ -337,8 +337,8 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
                     return adds.add(LedgerKeys.identity(entry), text, entry);
                 })
                 .thenCompose(found -> found.text() != null
- ? CompletableFuture.completedFuture(found.text())
- : CompletableFuture.supplyAsync(() -> textAt(shard.partition(), found), reads));
+                        ? CompletableFuture.completedFuture(found.text())
+                        : CompletableFuture.supplyAsync(() -> textAt(shard.partition(), found), reads));
     }
 
     private void requireLeader(int sender, LedgerEntry entry) {
@@ -365,11 +365,12 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
 
     @Override
     public CompletionStage<List<Long>> locate(Set<String> identities) {
-        return shards.get(0).submit(adds -> identities.stream()
-                .map(identity -> adds.index.offsets.get(hash(identity)))
-                .filter(Objects::nonNull)
-                .map(Stored::offset)
-                .toList());
+        return shards.get(0)
+                .submit(adds -> identities.stream()
+                        .map(identity -> adds.index.offsets.get(hash(identity)))
+                        .filter(Objects::nonNull)
+                        .map(Stored::offset)
+                        .toList());
     }
 
     /** A former leader's entry stays, because its successor may have made the same truncation. */
@@ -498,9 +499,10 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
 
     @Override
     public CompletionStage<List<LedgerEntryState>> states(List<Uuid> entryIds) {
-        return readable().thenApply(shard -> entryIds.stream()
-                .map(shard.contents().acknowledgements::state)
-                .toList());
+        return readable()
+                .thenApply(shard -> entryIds.stream()
+                        .map(shard.contents().acknowledgements::state)
+                        .toList());
     }
 
     /** Deletes the records from before that time; see {@link LedgerRetention}. It does nothing unless this broker leads the ledger. */

@@ -21,7 +21,9 @@ import io.kagami.sim.mirror.Operator;
 import io.kagami.sim.source.Transactions;
 import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.Violation;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -60,7 +62,8 @@ final class Drill {
         point.logs().forEach((id, log) -> {
             String topic = point.topic(id).name();
             if (topic.equals(Transactions.OFFSETS)) {
-                log.table().values().forEach(row -> checkOffset(row, invariant));
+                boolean behind = point.point().behind().containsKey(id);
+                log.table().values().forEach(row -> checkOffset(row, behind, invariant));
             } else if (!OwnTopics.contains(topic) && !point.topic(id).stopping()) {
                 checkLog(id, log, invariant);
             }
@@ -116,14 +119,14 @@ final class Drill {
     }
 
     /** An offset beyond a writable log must not skip the records that come next. OffsetFetch does not show the state of share groups. */
-    private void checkOffset(Record row, Invariant invariant) {
+    private void checkOffset(Record row, boolean behind, Invariant invariant) {
         if (GroupRecords.decode(row.key(), row.value()).orElse(null) instanceof GroupRecord.Offset offset
                 && !offset.value().metadata().startsWith("kagami.share:")) {
             TopicImage topic = point.image().topics().get(offset.topic());
             Contents log = topic == null || topic.stopping()
                     ? null
                     : point.logs().get(new PartitionId(topic.id(), offset.partition()));
-            if (log != null) {
+            if (log != null && !(behind && isOfPredecessor(row, topic))) {
                 TopicPartition partition = new TopicPartition(offset.topic(), offset.partition());
                 long found = reader.committed(offset.groupId(), offset.topic(), offset.partition());
                 require(
@@ -137,6 +140,13 @@ final class Drill {
                         () -> "has the offset " + found + " instead of " + offset + " for " + log);
             }
         }
+    }
+
+    /** A backup that is behind can lack the tombstones of a recreated topic's offsets. A commit's header has its metadata index. */
+    private static boolean isOfPredecessor(Record row, TopicImage topic) {
+        return Arrays.stream(row.headers())
+                .anyMatch(header -> header.value().length == Long.BYTES
+                        && ByteBuffer.wrap(header.value()).getLong() < topic.incarnation());
     }
 
     /**

@@ -26,9 +26,6 @@ class ColdReadsMutantsTest extends MutantSuite {
 
     private static Mutant mutant(String name, Mutant.Edit edit) {
         return new Mutant(
-                name,
-                Set.of(Invariant.NETWORK_THREADS),
-                seed -> new ColdReadsTest().aHungReadDelaysOnlyTheRequestsThatNeedIt(),
-                List.of(edit));
+                name, Set.of(Invariant.NETWORK_THREADS), seed -> new ColdReadsTest().hangOneDirectory(), List.of(edit));
     }
 }

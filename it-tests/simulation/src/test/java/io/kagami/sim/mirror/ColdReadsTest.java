@@ -118,6 +118,10 @@ class ColdReadsTest extends PartitionScenarios {
 
     @Test
     void aHungReadDelaysOnlyTheRequestsThatNeedIt() {
+        hangOneDirectory();
+    }
+
+    void hangOneDirectory() {
         withColdRecords(() -> {
             mirror(2);
             assertThat(fetchBoth()).containsExactly(0, 1);

@@ -339,6 +339,8 @@ class RecreatedTopicTest {
             mirrored(world);
             recreate(world, 1, 3);
             Node node = world.simulated.node(1);
+            // The ranges must end before the undo has copied them.
+            node.data().slow(100);
 
             MirrorResponse response = world.undoDespite(
                     null,

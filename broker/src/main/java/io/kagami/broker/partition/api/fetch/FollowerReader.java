@@ -172,10 +172,15 @@ final class FollowerReader {
         }
         long endOffset = view.localStartOffset();
         ByteBuffer bytes = room.reads()
-                .search(replica, view, endOffset, ByteBuffer.class, () -> replica.evictedPrefix()
-                        .filter(prefix -> prefix.range().endOffset() == endOffset)
-                        .map(PrefixCodec::write)
-                        .orElse(null));
+                .search(
+                        replica,
+                        view,
+                        endOffset,
+                        ByteBuffer.class,
+                        () -> replica.evictedPrefix()
+                                .filter(prefix -> prefix.range().endOffset() == endOffset)
+                                .map(PrefixCodec::write)
+                                .orElse(null));
         if (bytes == null || (!room.atLeastOne() && bytes.remaining() > room.bytesMax())) {
             // As with a batch that does not fit, the partition has its turn in a later response.
             return FetchReader.empty();
