@@ -29,6 +29,7 @@ import java.util.SortedSet;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -145,7 +146,11 @@ public final class DiskAudit {
                     List.of("end " + view.endOffset(), "stable " + Math.max(start, stableOf.applyAsLong(view))),
                     List.of("end " + views.get(first).endOffset(), "stable " + Math.max(start, stable)));
             expectEqual(what, shown(ReadCommitted.visible(batches), start, stable, compacted), expected);
-            if (!compacted) {
+            // Each replica fills a kept range from its own copy of the origin, which it has compacted at its own times.
+            boolean cleaned = OwnTopics.isKept(topic.name())
+                    && Stream.concat(batches.stream(), reference.stream())
+                            .anyMatch(batch -> batch.deleteHorizonMs().isPresent());
+            if (!compacted && !cleaned) {
                 expectEqual(what, batches, reference);
             }
         });
