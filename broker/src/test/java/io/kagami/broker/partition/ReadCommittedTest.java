@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.network.Session;
 import io.kagami.broker.partition.PartitionTableTest.Image;
+import io.kagami.broker.partition.api.disk.DiskReads;
 import io.kagami.broker.partition.api.fetch.FetchHandler;
 import io.kagami.broker.partition.api.fetch.OffsetsHandler;
 import io.kagami.broker.partition.replication.ReplicationThrottle;
@@ -42,9 +43,11 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
@@ -103,6 +106,7 @@ class ReadCommittedTest {
         table.follow(Image.EMPTY, Image.EMPTY.with(topic));
         fetches = new FetchHandler(
                 table,
+                new DiskReads(),
                 timer,
                 1 << 20,
                 10,
@@ -111,7 +115,7 @@ class ReadCommittedTest {
                 clock,
                 ReplicationThrottle.NONE,
                 null);
-        offsets = new OffsetsHandler(table, timer, 1 << 20);
+        offsets = new OffsetsHandler(table, new DiskReads(), timer, 1 << 20);
         partition = table.get("t", 0).orElseThrow();
     }
 
@@ -145,7 +149,12 @@ class ReadCommittedTest {
         body.setTopics(List.of(new FetchTopic()
                 .setTopic("t")
                 .setPartitions(List.of(wanted.setPartition(0).setPartitionMaxBytes(1 << 20)))));
-        return fetches.handle(request(ApiKeys.FETCH, 12, body), session).toCompletableFuture();
+        return onConnection(() -> fetches.handle(request(ApiKeys.FETCH, 12, body), session));
+    }
+
+    /** Returns when the handler has taken its first look. */
+    private CompletableFuture<ApiMessage> onConnection(Supplier<CompletionStage<ApiMessage>> handler) {
+        return CompletableFuture.supplyAsync(handler, connection).join().toCompletableFuture();
     }
 
     private static PartitionData only(ApiMessage response) {
@@ -163,8 +172,8 @@ class ReadCommittedTest {
                 .setName("t")
                 .setPartitions(
                         List.of(new ListOffsetsPartition().setPartitionIndex(0).setTimestamp(timestamp)))));
-        ListOffsetsResponseData answer =
-                (ListOffsetsResponseData) get(offsets.listOffsets(request(ApiKeys.LIST_OFFSETS, 7, body), session));
+        ListOffsetsResponseData answer = (ListOffsetsResponseData) get(
+                onConnection(() -> offsets.listOffsets(request(ApiKeys.LIST_OFFSETS, 7, body), session)));
         return answer.topics().get(0).partitions().get(0);
     }
 
@@ -447,6 +456,7 @@ class ReadCommittedTest {
         fetches.stop();
         fetches = new FetchHandler(
                 partitions,
+                new DiskReads(),
                 timer,
                 1 << 20,
                 10,
@@ -455,7 +465,7 @@ class ReadCommittedTest {
                 InstantSource.system(),
                 ReplicationThrottle.NONE,
                 null);
-        offsets = new OffsetsHandler(partitions, timer, 1 << 20);
+        offsets = new OffsetsHandler(partitions, new DiskReads(), timer, 1 << 20);
         logs.close();
         assertThatThrownBy(() -> stale.read(0, 1, 1, true)).isInstanceOf(StaleViewException.class);
 

@@ -104,9 +104,9 @@ public final class Drive {
         hungCalls.clear();
     }
 
-    void call(DiskCall call, Path path) throws IOException {
-        while ((hangs.test(call) && isFaulty(path))
-                || (call == DiskCall.READ && heldReads.test(String.valueOf(path)))) {
+    /** @param cached whether the page cache serves it, so that it cannot hang */
+    void call(DiskCall call, Path path, boolean cached) throws IOException {
+        while (!cached && isHeld(call, path)) {
             scheduler.await(Strand.Wait.DISK, Long.MAX_VALUE, hungCalls::add);
         }
         if (call == DiskCall.FORCE) {
@@ -118,6 +118,10 @@ public final class Drive {
             failedRead |= !call.changes();
             throw new IOException("Input/output error");
         }
+    }
+
+    private boolean isHeld(DiskCall call, Path path) {
+        return (hangs.test(call) && isFaulty(path)) || (call == DiskCall.READ && heldReads.test(String.valueOf(path)));
     }
 
     private boolean isFaulty(Path path) {
