@@ -263,7 +263,9 @@ final class Commands {
                 Invariant.READINESS,
                 () -> "The check has passed, but the failover gets " + result);
         for (String name : unchanged ? order.topics() : List.<String>of()) {
-            boolean timedOut = TargetWorld.codes(preview).stream().anyMatch(UNTIL_NEXT_CUT::contains)
+            // The silence for which the dry run waits can be complete a moment later.
+            boolean timedOut = TargetWorld.codes(preview).contains(StatusCode.PUSH_SLOW_WRITERS)
+                    || TargetWorld.codes(preview).stream().anyMatch(UNTIL_NEXT_CUT::contains)
                     || TargetWorld.codes(result).stream().anyMatch(TIMEOUTS::contains)
                     || (TargetWorld.codes(result).contains(StatusCode.FORWARD_UNAVAILABLE) && lags(name));
             world.require(
