@@ -287,9 +287,11 @@ public final class RecordRemover {
     private void keepDigest(long startOffset) {
         PartitionLog log = partition.log();
         if (partition.isReadOnly() && startOffset > log.view().startOffset()) {
-            StartDigests.keep(partition, log.view(), startOffset, digest -> partition
-                    .log()
-                    .keepDigest(digest));
+            StartDigests.keep(
+                    partition,
+                    log.view(),
+                    startOffset,
+                    digest -> partition.log().keepDigest(digest));
         }
     }
 

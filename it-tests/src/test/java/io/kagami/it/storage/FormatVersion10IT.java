@@ -10,8 +10,8 @@ import io.kagami.it.support.FullTier;
 import io.kagami.it.support.KagamiProcess;
 import io.kagami.it.support.Operator;
 import io.kagami.it.support.Reading;
-import io.kagami.protocol.JsonText;
 import io.kagami.log.OffsetTable;
+import io.kagami.protocol.JsonText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,8 +37,10 @@ class FormatVersion10IT {
             Eventually.succeeds(SOON, () -> assertThat(keptCauses(kagami)).containsEntry("shortened", "CONFIG_HELD"));
             FormatFixtures.pointAt(source, kagami, "eu");
             Fill.one(source.bootstrap(), "running");
-            Eventually.succeeds(SOON, () -> assertThat(Reading.values(kagami, "eu.running", "read_committed"))
-                    .containsExactly("a", "b", "c", "served"));
+            Eventually.succeeds(
+                    SOON,
+                    () -> assertThat(Reading.values(kagami, "eu.running", "read_committed"))
+                            .containsExactly("a", "b", "c", "served"));
         }
     }
 
