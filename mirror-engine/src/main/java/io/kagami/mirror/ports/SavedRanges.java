@@ -40,6 +40,9 @@ public interface SavedRanges {
     /** Keeps the whole range for another cause. */
     CompletionStage<Void> relabel(KeptId id, Cause cause);
 
+    /** Copies the ID's offsets into a range of their own. It can be repeated if the purpose has another owner than the original. */
+    CompletionStage<?> copy(KeptId id, KeptRange.Purpose purpose);
+
     /** Does nothing if the range has grown. See {@link KeptRange.Purpose#returnedBy}. */
     CompletionStage<Void> markReturned(KeptId id, long stopId);
 

@@ -41,8 +41,10 @@ final class ClusterSavedRanges implements SavedRanges {
     private final NodeCalls calls;
     private final Partitions partitions;
     private final KeptStore store;
+    private final RangeWriter writer;
 
-    ClusterSavedRanges(ShardContext node, KeptStore store) {
+    ClusterSavedRanges(ShardContext node, KeptStore store, RangeWriter writer) {
+        this.writer = writer;
         this.store = store;
         this.cluster = node.cluster();
         this.calls = node.calls();
@@ -100,6 +102,22 @@ final class ClusterSavedRanges implements SavedRanges {
     @Override
     public CompletionStage<Void> relabel(KeptId id, Cause cause) {
         return store.change(id.range(), range -> Optional.of(range.with(KeptRange.Purpose.of(cause))));
+    }
+
+    /** The copy shares a pin. Its log does not know the transactions that are open at the pin's end, so it then gets all later batches. */
+    @Override
+    public CompletionStage<?> copy(KeptId id, KeptRange.Purpose purpose) {
+        return Flow.attempt(() -> {
+            KeptRange range = store.find(id.range()).orElseThrow(() -> KeptStore.gone(id.range()));
+            return writer.keep(
+                    new RangeWriter.Request(range.origin(), purpose, id.fromOffset(), id.toOffset()),
+                    new Batches(
+                            offset -> store.read(id.range(), offset).join(),
+                            range.pinned().isPresent() ? Long.MAX_VALUE : id.toOffset(),
+                            -1,
+                            0),
+                    range.pinned());
+        });
     }
 
     @Override

@@ -100,7 +100,7 @@ public final class NodeKeptRanges implements AutoCloseable {
     }
 
     public SavedRanges port() {
-        return new ClusterSavedRanges(node, store);
+        return new ClusterSavedRanges(node, store, writer);
     }
 
     private boolean hasRanges() {

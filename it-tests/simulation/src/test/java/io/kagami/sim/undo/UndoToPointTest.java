@@ -10,6 +10,9 @@ import static io.kagami.sim.undo.UndoWorld.SYNCS_MS;
 import static io.kagami.sim.undo.UndoWorld.value;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.protocol.status.KeptItem.Cause;
+import io.kagami.protocol.status.KeptItem;
+import java.util.stream.Collectors;
 import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.PrivateApi;
@@ -85,6 +88,41 @@ class UndoToPointTest {
                                     .size())
                             .sum())
                     .isEqualTo(bad);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 4})
+    void aPurgeThatSpansThePointKeepsOnlyWhatHasNotReturned(int bad) {
+        UndoWorld.withBackup(1, world -> {
+            world.mirrorTopic(Map.of());
+            Map<Long, SimpleRecord> all = world.onSource(0);
+            world.source.groups.commit(GROUP, TOPIC, 0, world.log(0).end, -1);
+            world.settle();
+            world.log(0).trim(world.log(0).end - 10);
+            Snapshot before = world.snapshot();
+            long timeMs = point(world);
+            world.write(0, bad);
+            world.source.groups.commit(GROUP, TOPIC, 0, world.log(0).end, -1);
+            world.settle();
+            world.log(0).trim(world.log(0).end);
+            world.settle();
+            assertThat(world.simulated.kept().ranges()).hasSize(1);
+
+            ok(world.undo(timeMs));
+
+            assertThat(world.snapshot()).isEqualTo(before);
+            assertThat(world.mirror.operator.kept(TOPIC).items().stream()
+                            .collect(Collectors.toMap(KeptItem::cause, KeptItem::records)))
+                    .isEqualTo(
+                            bad == 0
+                                    ? Map.of(Cause.PURGED, all.size() - 10L)
+                                    : Map.of(Cause.PURGED, all.size() - 10L, Cause.UNDONE, (long) bad));
+
+            world.requireStandby();
+            ok(world.undo());
+            assertThat(world.onSource(0)).containsAllEntriesOf(all).hasSize(all.size() + 2);
+            assertThat(world.keptCauses()).isEqualTo(bad == 0 ? List.of() : List.of("UNDONE"));
         });
     }
 

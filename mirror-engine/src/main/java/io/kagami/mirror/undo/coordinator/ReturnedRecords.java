@@ -2,6 +2,7 @@ package io.kagami.mirror.undo.coordinator;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.ports.KeptRange;
@@ -70,10 +71,7 @@ record ReturnedRecords(MirrorContext mirror, String topic, UndoPlan plan) {
                                 id.range(), id.fromOffset(), Math.min(id.toOffset(), prefix.takenEnd(id.range())))))
                 .orElseGet(() -> mirror.saved().remove(file.node(), file.path()))
                 .exceptionally(failure -> {
-                    LOG.atWarn()
-                            .addKeyValue("records", file.path())
-                            .addKeyValue("reason", Texts.reason(failure))
-                            .log("Records that an undo has restored stay in the list of kept records");
+                    warnOfLeftover(file.path(), failure);
                     return null;
                 });
     }
@@ -96,13 +94,41 @@ record ReturnedRecords(MirrorContext mirror, String topic, UndoPlan plan) {
         if (range.begunAtMs() > point.beganAtMs() || range.toOffset() <= point.startOffset()) {
             return completedFuture(null);
         }
-        long returnedEnd = point.topicId().equals(plan.topicId()) && point.startOffset() <= range.fromOffset()
-                ? Math.min(range.toOffset(), point.endOffset())
-                : 0;
-        return mirror.saved()
+        CompletionStage<Boolean> ends =
+                point.topicId().equals(plan.topicId()) ? keepEarlier(range, point) : completedFuture(false);
+        long returnedEnd = Math.min(range.toOffset(), point.endOffset());
+        return ends.thenCompose(mayEnd -> mirror.saved()
                 .relabel(range.id(), Cause.UNDONE)
-                .thenCompose(relabeled -> returnedEnd <= range.fromOffset()
+                .thenCompose(relabeled -> !mayEnd || returnedEnd <= range.fromOffset()
                         ? completedFuture(null)
-                        : mirror.saved().end(new KeptId(range.name(), range.fromOffset(), returnedEnd)));
+                        : mirror.saved().end(new KeptId(range.name(), range.fromOffset(), returnedEnd))));
+    }
+
+    /**
+     * A range ends only from its start, so what was purged before the point moves to one of its own. Completes with false if that fails, because a full
+     * disk must not stall the undo.
+     */
+    private CompletionStage<Boolean> keepEarlier(KeptRange range, LogRewrite.Rewind point) {
+        if (point.startOffset() <= range.fromOffset()) {
+            return completedFuture(true);
+        }
+        return Stages.map(
+                mirror.flow()
+                        .on(mirror.saved()
+                                .copy(
+                                        new KeptId(range.name(), range.fromOffset(), point.startOffset()),
+                                        range.purpose().returnedBy(plan.desiredIndex()))),
+                copied -> true,
+                failure -> {
+                    warnOfLeftover(range.id().toString(), failure);
+                    return false;
+                });
+    }
+
+    private static void warnOfLeftover(String records, Throwable failure) {
+        LOG.atWarn()
+                .addKeyValue("records", records)
+                .addKeyValue("reason", Texts.reason(failure))
+                .log("Records that an undo has restored stay in the list of kept records");
     }
 }
