@@ -37,7 +37,7 @@ public interface MirrorEngine extends AutoCloseable {
 
     /** Runs the check again that failed, of every failed partition of the topics; attempts are counted from 0. */
     CompletionStage<List<TopicResult>> recover(
-            String mirror, List<String> topics, List<String> exclude, Set<Permit> permits);
+            String mirror, List<String> topics, List<String> exclude, Set<Permit> permits, List<String> keptIds);
 
     /** Completes when every partition of the matched topics is STOPPED and writable. */
     CompletionStage<List<TopicResult>> stop(

@@ -164,7 +164,7 @@ public final class MirrorMessages {
      * @param latestOffsets stands for the option {@code latest-offsets}, which earlier releases would refuse although they do what it asks
      * @param overrides the options {@code covered-offsets} and {@code no-offset-gap}, of which the same is true
      * @param toTimeMs the time to which an undo returns the topics, or null
-     * @param keptIds the items that an accept removes; empty for all that the topics have now
+     * @param keptIds the items that an accept removes, or the counts that a recover confirms; empty for all that the topics have now
      * @param sourceConfig with which an undo logs in to the source, or null. It needs the option {@code source-config}, which an earlier release refuses.
      */
     public record MirrorTopicsRequest(

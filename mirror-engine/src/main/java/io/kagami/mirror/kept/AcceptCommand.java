@@ -154,7 +154,7 @@ final class AcceptCommand {
                         1,
                         item -> counts.held()
                                 .keepUncounted(
-                                        item,
+                                        item.cause(),
                                         before.get(topic),
                                         listed.getOrDefault(item.id(), new ListedId(item.id(), List.of()))))
                 .thenCompose(kept -> remove(topic, ids, items, found)

@@ -2,10 +2,13 @@ package io.kagami.mirror.kept;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.kagami.mirror.status.RemovalCount;
+import io.kagami.mirror.source.SourceKey;
+import io.kagami.mirror.source.EndOffsets;
+import java.io.IOException;
 import io.kagami.log.core.Removal.Extent;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.Feature;
-import io.kagami.mirror.kept.core.Item;
 import io.kagami.mirror.kept.core.ListedId;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.KeptRange.Purpose;
@@ -13,8 +16,6 @@ import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.RemovalReach;
-import io.kagami.mirror.sync.configs.AcceptancePreview;
-import io.kagami.mirror.sync.configs.AcceptancePreview.Cleaning;
 import io.kagami.mirror.sync.configs.core.DestinationConfigs;
 import io.kagami.mirror.sync.configs.core.HeldRecords;
 import io.kagami.mirror.sync.configs.core.RetentionRules;
@@ -36,10 +37,62 @@ record HeldCleaning(MirrorContext mirror, SourceCluster source, PartitionLeaders
 
     private static final Purpose UNCOUNTED = new Purpose(Cause.UNCOUNTED, 0, Purpose.PURGE_LIFETIME_MS_MAX, -1);
 
+    /**
+     * What removes a topic's records once its hold has ended.
+     *
+     * @param sourceStarts in the order of the partitions, the log start offsets that it would follow
+     */
+    private record Cleaning(Map<MirrorPartition, Long> sourceStarts, Map<String, String> configs) {}
+
+    /** @param reaches by partition, what the count has covered; empty unless an accept {@link #keepsUncounted} */
+    record Count(RemovalCount removed, List<RemovalReach> reaches) {}
+
+    /** By the last read of the source's configs. */
+    HeldRecords records(String topic) {
+        return logs.configs().held(topic, mirror.isRestoring(topic));
+    }
+
+    /** The retention and compaction configs of a mirrored topic after its hold, by the last read of the source's. */
+    Map<String, String> configsOf(LocalTopic topic) {
+        return RetentionRules.cleaningValues(accepted(topic));
+    }
+
+    private DestinationConfigs accepted(LocalTopic topic) {
+        DestinationConfigs current = logs.destination(topic.name());
+        return logs.configs()
+                .sourceConfigs()
+                .last(topic.name())
+                .map(last -> current.synced(last, true))
+                .orElse(current);
+    }
+
     /** It fails if the source does. */
-    CompletableFuture<Cleaning> of(Item item, LocalTopic topic) {
-        if (item.cause() != Cause.HELD_AFTER_FAILOVER) {
-            return new AcceptancePreview(mirror, source, leaders, logs.configs()).cleaning(topic);
+    private CompletableFuture<Cleaning> whileMirrored(LocalTopic topic) {
+        DestinationConfigs accepted = accepted(topic);
+        List<MirrorPartition> ids = mirror.partitionsOf(topic);
+        return EndOffsets.readStarts(source, SourceKey.of(List.of(topic))).thenCompose(starts -> {
+            Map<MirrorPartition, Long> followed = new LinkedHashMap<>();
+            for (MirrorPartition id : ids) {
+                EndOffsets.End start = starts.get(SourceKey.of(topic, id.partition()));
+                if (start.error() != null) {
+                    return CompletableFuture.failedFuture(new IOException(start.error()));
+                }
+                long copyStart = logs.configs()
+                        .sourceConfigs()
+                        .startOffsets(topic.name())
+                        .leftOut(id.partition())
+                        .endOffset();
+                followed.put(
+                        id,
+                        RetentionRules.hasOwnRetention(accepted) || start.offset() <= copyStart ? 0 : start.offset());
+            }
+            return completedFuture(new Cleaning(followed, RetentionRules.cleaningValues(accepted)));
+        });
+    }
+
+    private CompletableFuture<Cleaning> of(Cause cause, LocalTopic topic) {
+        if (cause != Cause.HELD_AFTER_FAILOVER) {
+            return whileMirrored(topic);
         }
         DestinationConfigs current = logs.destination(topic.name());
         Map<String, String> values = RetentionRules.cleaningValues(current);
@@ -49,29 +102,38 @@ record HeldCleaning(MirrorContext mirror, SourceCluster source, PartitionLeaders
         return completedFuture(new Cleaning(starts, values));
     }
 
-    /** Whether an accept of the item keeps what its preview has not counted. */
-    boolean keepsUncounted(Item item) {
-        return (item.cause() == Cause.CONFIG_HELD || item.cause() == Cause.HELD_AFTER_FAILOVER)
+    /** The reach is read first, so that the count covers it. */
+    CompletableFuture<Count> count(Cause cause, LocalTopic topic) {
+        return of(cause, topic).thenCompose(cleaning -> (keepsUncounted(cause)
+                        ? reach(cleaning)
+                        : completedFuture(List.<RemovalReach>of()))
+                .thenCompose(reaches -> leaders.countRemovals(cleaning.sourceStarts(), cleaning.configs())
+                        .thenApply(removed -> new Count(removed, reaches))));
+    }
+
+    /** Whether an accept of such an item keeps what its preview has not counted. */
+    boolean keepsUncounted(Cause cause) {
+        return (cause == Cause.CONFIG_HELD || cause == Cause.HELD_AFTER_FAILOVER)
                 && mirror.config().salvage()
                 && mirror.cluster().supports(Feature.FORMAT_11);
     }
 
-    CompletableFuture<List<RemovalReach>> reach(Cleaning cleaning) {
+    private CompletableFuture<List<RemovalReach>> reach(Cleaning cleaning) {
         return leaders.reachOfRemovals(cleaning.sourceStarts(), cleaning.configs());
     }
 
     /** Completes with the number of offsets that it has kept. It can be repeated. */
-    CompletableFuture<Long> keepUncounted(Item item, LocalTopic topic, ListedId listed) {
-        if (listed.reaches().isEmpty() || !keepsUncounted(item)) {
+    CompletableFuture<Long> keepUncounted(Cause cause, LocalTopic topic, ListedId listed) {
+        if (listed.reaches().isEmpty() || !keepsUncounted(cause)) {
             return completedFuture(0L);
         }
         return mirror.flow()
                 .retry(
                         RETRY_MS,
-                        () -> of(item, topic)
+                        () -> of(cause, topic)
                                 .thenCompose(cleaning -> reach(cleaning)
                                         .thenCompose(now ->
-                                                leaders.keepLogs(uncounted(item, cleaning, listed, now), UNCOUNTED))))
+                                                leaders.keepLogs(uncounted(cause, topic, cleaning, listed, now), UNCOUNTED))))
                 .thenApply(kept -> kept.stream()
                         .flatMap(log -> Stream.ofNullable(log.kept()))
                         .map(each -> each.keptId()
@@ -81,11 +143,10 @@ record HeldCleaning(MirrorContext mirror, SourceCluster source, PartitionLeaders
     }
 
     private Map<MirrorPartition, Extent> uncounted(
-            Item item, Cleaning cleaning, ListedId listed, List<RemovalReach> now) {
+            Cause cause, LocalTopic topic, Cleaning cleaning, ListedId listed, List<RemovalReach> now) {
         // A mirrored topic whose compaction is not held has been compacted all the time.
         boolean compacts = cleaning.configs().get("cleanup.policy").contains("compact")
-                && (item.cause() == Cause.HELD_AFTER_FAILOVER
-                        || HeldRecords.marked(logs.destination(item.topic())).compacted());
+                && (cause == Cause.HELD_AFTER_FAILOVER || records(topic.name()).compacted());
         Map<MirrorPartition, Extent> offsets = new LinkedHashMap<>();
         cleaning.sourceStarts()
                 .forEach((id, start) ->

@@ -283,6 +283,10 @@ public final class KeptRecords {
         });
     }
 
+    public ConfigAcceptance configAcceptance() {
+        return new ConfigAcceptance(counts.held());
+    }
+
     public Runnable command(Operation operation) {
         return () -> mirror.whenDone(
                 new AcceptCommand(mirror, removals, counts, expiry, operation).run(),

@@ -15,7 +15,6 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.ports.SavedRanges.Located;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.RemovalReach;
-import io.kagami.mirror.sync.configs.AcceptancePreview.Cleaning;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.RecordBatches;
 import io.kagami.protocol.status.KeptItem;
@@ -81,7 +80,7 @@ record RecordCounts(MirrorContext mirror, PartitionLeaders leaders, HeldCleaning
     private Count uncounted(Item item, Survey.Result survey) {
         List<RemovalReach> reaches = new ArrayList<>();
         for (PartitionStatus part :
-                held.keepsUncounted(item) ? survey.statuses().of(item.topic()) : List.<PartitionStatus>of()) {
+                held.keepsUncounted(item.cause()) ? survey.statuses().of(item.topic()) : List.<PartitionStatus>of()) {
             long end = part.log().map(Position::endOffset).orElse(0L);
             reaches.add(part.id().partition() == reaches.size() ? new RemovalReach(end, end) : RemovalReach.NONE);
         }
@@ -109,19 +108,12 @@ record RecordCounts(MirrorContext mirror, PartitionLeaders leaders, HeldCleaning
         }
         return switch (item.cause()) {
             case CONFIG_HELD, RECORDS_HELD, HELD_AFTER_FAILOVER ->
-                held.of(item, topic).thenCompose(cleaning -> countHeld(item, cleaning, LogItems.whole(parts)));
+                held.count(item.cause(), topic).thenApply(count -> new Count(LogItems.whole(parts).part(count.removed().records(), count.removed().exact()), count.reaches()));
             case RETENTION_GAP ->
                 countAll(item, parts.stream().filter(LogItems::isHalted).toList())
                         .thenApply(plain);
             default -> countAll(item, parts).thenApply(plain);
         };
-    }
-
-    /** The reach is read first, so that the count covers it. */
-    private CompletableFuture<Count> countHeld(Item item, Cleaning cleaning, Amount whole) {
-        return (held.keepsUncounted(item) ? held.reach(cleaning) : completedFuture(List.<RemovalReach>of()))
-                .thenCompose(reaches -> leaders.countRemovals(cleaning.sourceStarts(), cleaning.configs())
-                        .thenApply(count -> new Count(whole.part(count.records(), count.exact()), reaches)));
     }
 
     /** The count ends at an open transaction, so only the offsets bound a log that has one. */

@@ -1,5 +1,7 @@
 package io.kagami.mirror.operation;
 
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.TopicPrefix;
 import io.kagami.mirror.core.TopicSelector;
@@ -66,6 +68,15 @@ public record TopicSelection(List<LocalTopic> topics, List<TopicResult> refused,
                         topic.name(), mirror.decide(topic, command).cause())));
         return new TopicSelection(
                 topics.stream().filter(topic -> topic.role().isMirrored()).toList(), results, pushed);
+    }
+
+    /** Leaves out the topics of these refusals, and reports them. */
+    public TopicSelection without(List<TopicResult> refusals) {
+        Set<String> names = refusals.stream().map(TopicResult::topic).collect(Collectors.toSet());
+        return new TopicSelection(
+                topics.stream().filter(topic -> !names.contains(topic.name())).toList(),
+                Stream.concat(refused.stream(), refusals.stream()).toList(),
+                pushed);
     }
 
     /** For a command that truncates: leaves out the topics with held records, unless they are named. */

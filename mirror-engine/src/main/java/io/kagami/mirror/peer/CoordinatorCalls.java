@@ -43,6 +43,10 @@ public interface CoordinatorCalls {
 
     CompletionStage<List<TopicResult>> recover(List<String> topics, List<String> exclude, Set<Permit> permits);
 
+    /** Accepts only the configs whose dry run has returned these IDs. Requires format version 11. */
+    CompletionStage<List<TopicResult>> recoverConfirmed(
+            List<String> topics, List<String> exclude, Set<Permit> permits, List<String> keptIds);
+
     /** Turns forwarding on or off. The causes of each result are its plan. */
     CompletionStage<List<TopicResult>> forward(TopicRequest request);
 

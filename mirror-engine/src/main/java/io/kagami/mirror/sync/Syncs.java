@@ -15,7 +15,6 @@ import io.kagami.mirror.sync.acls.AccessReport;
 import io.kagami.mirror.sync.acls.AclGate;
 import io.kagami.mirror.sync.acls.AclSync;
 import io.kagami.mirror.sync.acls.SourceAccounts;
-import io.kagami.mirror.sync.configs.AcceptancePreview;
 import io.kagami.mirror.sync.configs.ConfigSync;
 import io.kagami.mirror.sync.configs.GroupConfigSync;
 import io.kagami.mirror.sync.configs.core.Offloading;
@@ -286,11 +285,6 @@ public final class Syncs {
         acls.timer().soon();
         quotas.soon();
         configs.soon();
-    }
-
-    /** See {@link AcceptancePreview}. */
-    public CompletableFuture<Map<String, Notice>> previewAcceptance(List<String> topics) {
-        return new AcceptancePreview(mirror, source, leaders, configSync).of(topics);
     }
 
     /** Applies the held config changes of these topics. */

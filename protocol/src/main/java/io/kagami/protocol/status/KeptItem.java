@@ -29,6 +29,9 @@ public record KeptItem(
         long expiresAtMs,
         @Layout.Nullable String detail,
         @Layout.Nullable String obstacle) {
+    /** The optional value of a dry run's count, which the request that confirms it sends back. */
+    public static final String ID = "keptId";
+
     /** Begins the last part of the ID of whatever has left its topic, also if its cause {@link Cause#isInLog}. */
     public static final String SAVED = "kept-";
 

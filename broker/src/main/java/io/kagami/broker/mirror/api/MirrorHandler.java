@@ -202,13 +202,17 @@ public final class MirrorHandler {
                     Errors.INVALID_REQUEST.code(),
                     "A dry run of recover needs the option accept-config or recopy, and no other.");
         }
+        require(
+                request.keptIds().isEmpty()
+                        || (permits.contains(Permit.ACCEPT_CONFIG) && !permits.contains(Permit.DRY_RUN)),
+                "The IDs of a dry run confirm the option accept-config. Send them with that option, and without dry-run.");
         // An earlier coordinator would run the command.
         if (permits.contains(Permit.DRY_RUN) && !cluster.image().brokers().supports(Feature.LAST_COPY)) {
             throw new Refused(
                     Errors.INVALID_REQUEST.code(),
                     "A dry run of recover needs the same release on every node. Finish the upgrade first.");
         }
-        return sorted(engine.recover(request.mirror(), request.topics(), request.exclude(), permits));
+        return sorted(engine.recover(request.mirror(), request.topics(), request.exclude(), permits, request.keptIds()));
     }
 
     CompletionStage<MirrorResponse> stop(MirrorTopicsRequest request) {

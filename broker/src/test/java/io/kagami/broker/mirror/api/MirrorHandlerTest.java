@@ -142,7 +142,7 @@ class MirrorHandlerTest {
 
         @Override
         public CompletionStage<List<TopicResult>> recover(
-                String mirror, List<String> topics, List<String> exclude, Set<Permit> permits) {
+                String mirror, List<String> topics, List<String> exclude, Set<Permit> permits, List<String> keptIds) {
             return start(mirror, topics, exclude, permits);
         }
 

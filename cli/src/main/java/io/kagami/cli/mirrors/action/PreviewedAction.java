@@ -103,10 +103,6 @@ public abstract class PreviewedAction extends TopicsAction {
         return MirrorResult.ofTopics(this, mirror, dryRun);
     }
 
-    protected MirrorTopicsRequest request(List<String> options) {
-        return selection.request(mirror, options);
-    }
-
     protected MirrorResponse send(MirrorTopicsRequest request) {
         try (Wire wire = connect()) {
             return change(wire, api, request);

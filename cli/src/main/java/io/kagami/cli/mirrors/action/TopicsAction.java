@@ -1,5 +1,6 @@
 package io.kagami.cli.mirrors.action;
 
+import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.option.TopicOptions;
 import io.kagami.cli.view.Answer;
@@ -37,12 +38,16 @@ public abstract class TopicsAction extends MirrorAction {
         return List.of();
     }
 
+    protected MirrorTopicsRequest request(List<String> options) {
+        return selection.request(mirror, options);
+    }
+
     @Override
     protected int run() {
         selection.requireTopics();
         MirrorResponse response;
         try (Wire wire = connect()) {
-            response = change(wire, api, selection.request(mirror, options()));
+            response = change(wire, api, request(options()));
         }
         return report(MirrorResult.ofTopics(this, mirror, false), response);
     }

@@ -1,5 +1,8 @@
 package io.kagami.cli.mirrors.role;
 
+import java.util.Objects;
+import io.kagami.protocol.status.KeptItem;
+import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.mirrors.action.Change;
 import io.kagami.cli.mirrors.action.Confirmation;
@@ -61,6 +64,9 @@ public final class RecoverAction extends TopicsAction {
     @Mixin
     private Confirmation confirmation;
 
+    /** The counts of the prompt, one for each held topic. Empty if it has shown none. */
+    private Optional<List<Notice>> counted = Optional.empty();
+
     public RecoverAction(Screen screen, Clusters clusters) {
         super(screen, clusters, PrivateApi.RECOVER_MIRROR_TOPICS, Change.RECOVER);
     }
@@ -88,6 +94,7 @@ public final class RecoverAction extends TopicsAction {
         }
         if (!options().isEmpty() && confirmation.isNeeded(this)) {
             Predicate<String> selected = selection.filter();
+            counted = acceptConfig ? countAcceptance() : Optional.empty();
             String effects = options().stream()
                             .map(option -> "--" + option + ": "
                                     + spec.findOption(option).description()[0])
@@ -107,6 +114,19 @@ public final class RecoverAction extends TopicsAction {
             Confirmation.ask(screen, effects, onCluster("Proceed with the recovery"));
         }
         return super.run();
+    }
+
+    /** It accepts only what the prompt has counted, and thus no config if nothing was held. */
+    @Override
+    protected MirrorTopicsRequest request(List<String> options) {
+        return counted.map(counts -> super.request(options.stream()
+                                .filter(option -> !option.equals(ACCEPT_CONFIG) || !counts.isEmpty())
+                                .toList())
+                        .withKeptIds(counts.stream()
+                                .map(count -> count.values().get(KeptItem.ID))
+                                .filter(Objects::nonNull)
+                                .toList()))
+                .orElseGet(() -> super.request(options));
     }
 
     private MirrorResponse countRemovals(Wire wire, String option) {
@@ -136,10 +156,18 @@ public final class RecoverAction extends TopicsAction {
                 .sum();
     }
 
-    /** One sentence with the total of the dry run. */
-    private String removals() {
+    private Optional<List<Notice>> countAcceptance() {
         return previewCauses(ACCEPT_CONFIG)
                 .filter(causes -> !has(causes, StatusCode.ACCEPT_NOT_COUNTED))
+                .map(causes -> causes.stream()
+                        .filter(cause ->
+                                cause.is(StatusCode.ACCEPT_REMOVES) || cause.is(StatusCode.ACCEPT_REMOVES_AT_MOST))
+                        .toList());
+    }
+
+    /** One sentence with the total of the dry run. */
+    private String removals() {
+        return counted
                 .map(causes -> " It removes " + (has(causes, StatusCode.ACCEPT_REMOVES_AT_MOST) ? "up to " : "")
                         + Numbers.count(total(causes, StatusCode.ACCEPT_REMOVES, "records")
                                 + total(causes, StatusCode.ACCEPT_REMOVES_AT_MOST, "records"))

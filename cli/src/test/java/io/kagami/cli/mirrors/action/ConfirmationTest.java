@@ -2,6 +2,8 @@ package io.kagami.cli.mirrors.action;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.KeptItem;
 import io.kagami.cli.Described;
 import io.kagami.cli.ShellRun;
 import io.kagami.protocol.MirrorError;
@@ -164,6 +166,28 @@ class ConfirmationTest {
         assertThat(run("recover m --topics t --truncate-local --dry-run", "y")).isEqualTo(2);
         assertThat(previews).singleElement().asString().contains("937");
         assertThat(changes()).isZero();
+    }
+
+    @Test
+    void anAcceptanceConfirmsOnlyWhatItsPromptHasCounted() {
+        Notice count = StatusCode.ACCEPT_REMOVES.of(937);
+        MirrorTopicsRequest plain = new MirrorTopicsRequest("m", List.of("t"), List.of(), List.of("accept-config"));
+
+        assertThat(acceptAfter(count.with(KeptItem.ID, "t/1"), "")).isEqualTo(plain.withKeptIds(List.of("t/1")));
+        assertThat(acceptAfter(count.with(KeptItem.ID, "t/1"), " --yes")).isEqualTo(plain);
+        assertThat(acceptAfter(count, "")).as("an earlier release").isEqualTo(plain);
+        assertThat(acceptAfter(StatusCode.ACCEPT_NOT_COUNTED.of("late"), "")).isEqualTo(plain);
+        assertThat(acceptAfter(StatusCode.RESTORE_PENDING.of(), ""))
+                .as("nothing was held")
+                .isEqualTo(new MirrorTopicsRequest("m", List.of("t"), List.of(), List.of()));
+    }
+
+    private Object acceptAfter(Notice preview, String options) {
+        shell.cluster.answers.put(
+                PrivateApi.RECOVER_MIRROR_TOPICS,
+                new MirrorResponse((short) 0, null, List.of(TopicResult.of("t", Errors.NONE, preview)), List.of()));
+        assertThat(run("recover m --topics t --accept-config" + options, "y")).isZero();
+        return shell.cluster.asked.getLast();
     }
 
     @Test

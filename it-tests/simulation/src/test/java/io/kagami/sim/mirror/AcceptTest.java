@@ -2,6 +2,7 @@ package io.kagami.sim.mirror;
 
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.MirrorMessages.ListKeptRecordsResponse;
@@ -433,6 +434,53 @@ class AcceptTest extends KeptScenarios {
                     .isEqualTo(KeptItem.Expiry.SCHEDULED);
             assertThat(keptOffsets("t1")).isEqualTo(offsets(firstKept, 15));
             acceptAll();
+        });
+    }
+
+    /** The request that confirms the present dry run of {@code recover --accept-config}. */
+    private MirrorTopicsRequest previewRecovery(String topics) {
+        return new MirrorTopicsRequest("m", List.of(topics.split(",", -1)), List.of(), List.of("accept-config"))
+                .withKeptIds(ok(world.operator.recover(topics, Permit.ACCEPT_CONFIG, Permit.DRY_RUN)).topics().stream()
+                        .flatMap(topic -> topic.causes().stream())
+                        .map(cause -> cause.values().get(KeptItem.ID))
+                        .toList());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"retention.ms, 1000, 10", "cleanup.policy, compact, 0"})
+    void whatARecoveryRemovesBeyondItsPreviewStaysKept(String key, String value, long firstKept) {
+        simulate(firstKept == 0 ? 3 : 1, () -> {
+            hold("t1", key, value);
+            world.run(2_000);
+            MirrorTopicsRequest confirmed = previewRecovery("t1");
+            append("t1", 5);
+            world.run(5_000);
+
+            assertThat(codes(world.operator.command(PrivateApi.RECOVER_MIRROR_TOPICS, confirmed)))
+                    .contains(StatusCode.KEPT_REMAINS);
+
+            world.await("the config", () -> value.equals(world.topic("t1").configs().get(key)));
+            assertKept("t1", Cause.UNCOUNTED, 15 - firstKept);
+            assertThat(keptOffsets("t1")).isEqualTo(offsets(firstKept, 15));
+        });
+    }
+
+    @Test
+    void aRecoveryAcceptsNoConfigThatItsPreviewHasNotSeen() {
+        simulate(1, () -> {
+            hold("t1", "retention.ms", "900000");
+            hold("t2", "retention.ms", "900000");
+            MirrorTopicsRequest confirmed = previewRecovery("t1,t2");
+            world.source.configs.put("t1", Map.of("retention.ms", "1"));
+
+            MirrorResponse response = world.operator.command(PrivateApi.RECOVER_MIRROR_TOPICS, confirmed);
+
+            assertThat(response.topics())
+                    .filteredOn(topic -> topic.errorCode() != 0)
+                    .singleElement()
+                    .matches(topic -> topic.causes().getFirst().is(StatusCode.KEPT_CHANGED));
+            world.run(10_000);
+            assertThat(kept()).extracting(KeptItem::topic, KeptItem::cause).containsExactly(tuple("t1", Cause.CONFIG_HELD));
         });
     }
 

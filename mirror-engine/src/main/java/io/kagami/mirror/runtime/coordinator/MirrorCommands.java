@@ -2,6 +2,9 @@ package io.kagami.mirror.runtime.coordinator;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import java.util.function.Function;
+import io.kagami.protocol.status.Notice;
+import io.kagami.mirror.kept.ConfigAcceptance;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.copy.start.Discovery;
 import io.kagami.mirror.core.Desired;
@@ -38,6 +41,7 @@ final class MirrorCommands {
     private final Discovery discovery;
     private final Syncs syncs;
     private final StopCommands stops;
+    private final ConfigAcceptance acceptance;
     private final CommandResults outcomes;
 
     MirrorCommands(
@@ -46,7 +50,9 @@ final class MirrorCommands {
             PartitionLeaders leaders,
             Discovery discovery,
             Syncs syncs,
-            StopCommands stops) {
+            StopCommands stops,
+            ConfigAcceptance acceptance) {
+        this.acceptance = acceptance;
         this.stops = stops;
         this.mirror = mirror;
         this.source = source;
@@ -56,8 +62,12 @@ final class MirrorCommands {
         this.outcomes = new CommandResults(mirror, source, leaders);
     }
 
-    /** Realigns FAILED partitions. A topic without any is unchanged, which counts as success. */
-    CompletableFuture<List<TopicResult>> recover(TopicSelection selected, Set<Permit> permits) {
+    /**
+     * Realigns FAILED partitions. A topic without any is unchanged, which counts as success.
+     *
+     * @param confirmed see {@link ConfigAcceptance#keepUncounted}
+     */
+    CompletableFuture<List<TopicResult>> recover(TopicSelection selected, Set<Permit> permits, List<String> confirmed) {
         boolean previewsRecopy = permits.contains(Permit.RECOPY) && permits.contains(Permit.DRY_RUN);
         if (!permits.contains(Permit.ACCEPT_CONFIG) && !previewsRecopy) {
             return recheckAndRecover(selected, permits);
@@ -66,12 +76,27 @@ final class MirrorCommands {
                 .on(
                         previewsRecopy
                                 ? new RecopyPreview(mirror, source, leaders).of(selected.topics())
-                                : syncs.previewAcceptance(selected.names()))
-                .thenCompose(removals -> recheckAndRecover(selected, permits).thenApply(results -> results.stream()
-                        .map(result -> TopicResults.plus(
-                                result,
-                                Stream.ofNullable(removals.get(result.topic())).toList()))
-                        .toList()));
+                                : acceptance.count(selected.names(), permits.contains(Permit.DRY_RUN)))
+                .thenCompose(removals -> keepAndRecover(selected, permits, confirmed)
+                        .thenApply(results -> plus(results, topic -> Stream.ofNullable(removals.get(topic)).toList())));
+    }
+
+    private CompletableFuture<List<TopicResult>> keepAndRecover(
+            TopicSelection selected, Set<Permit> permits, List<String> confirmed) {
+        return acceptance.keepUncounted(selected.topics(), confirmed).thenCompose(kept -> {
+            Map<String, List<Notice>> notes = kept.stream()
+                    .filter(result -> result.errorCode() == 0)
+                    .collect(Collectors.toMap(TopicResult::topic, TopicResult::causes));
+            return recheckAndRecover(
+                            selected.without(kept.stream().filter(result -> result.errorCode() != 0).toList()), permits)
+                    .thenApply(results -> plus(results, topic -> notes.getOrDefault(topic, List.of())));
+        });
+    }
+
+    private static List<TopicResult> plus(List<TopicResult> results, Function<String, List<Notice>> notesOfTopic) {
+        return results.stream()
+                .map(result -> TopicResults.plus(result, notesOfTopic.apply(result.topic())))
+                .toList();
     }
 
     private CompletableFuture<List<TopicResult>> recheckAndRecover(TopicSelection selected, Set<Permit> permits) {

@@ -164,13 +164,13 @@ public final class MirrorCoordinator implements CoordinatorCalls {
                 new Switchovers(mirror, term, source, leaders, new ForwardReports(leaders, syncs::groupsOnSource));
         this.stops = new StopCommands(mirror, source, leaders, discovery, syncs, assessor, receipts, switchovers);
         this.forwards = new ForwardCommand(mirror, term, source, leaders, stops::cancelDrains);
-        this.commands = new MirrorCommands(mirror, source, leaders, discovery, syncs, stops);
         this.restores = new Restores(mirror, source, leaders, syncs.failoverChanges());
         this.pushes = new Pushes(mirror, term, source.asTarget(), peers, syncs, tails, this::beforeRejoin);
         this.operations = new Operations(mirror, term, this::command);
         this.undos = new Undos(
                 mirror, source, leaders, syncs, pushes, tails, predecessors, replacements, operations::submit);
         this.kept = new KeptRecords(mirror, term, source, leaders, configs, predecessors, replacements, new Steps());
+        this.commands = new MirrorCommands(mirror, source, leaders, discovery, syncs, stops, kept.configAcceptance());
         this.descriptions = new Descriptions(mirror, source, assessor, receipts, tails::sourceEnds, kept::latest);
     }
 
@@ -284,6 +284,12 @@ public final class MirrorCoordinator implements CoordinatorCalls {
 
     @Override
     public CompletionStage<List<TopicResult>> recover(List<String> topics, List<String> exclude, Set<Permit> permits) {
+        return recoverConfirmed(topics, exclude, permits, List.of());
+    }
+
+    @Override
+    public CompletionStage<List<TopicResult>> recoverConfirmed(
+            List<String> topics, List<String> exclude, Set<Permit> permits, List<String> keptIds) {
         boolean sparesHeld = !permits.contains(Permit.ACCEPT_CONFIG)
                 && Stream.of(Permit.TRUNCATE_LOCAL, Permit.FROM_SCRATCH, Permit.RECOPY)
                         .anyMatch(permits::contains);
@@ -296,7 +302,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
                                 .map(topic -> TopicResults.ok(topic.name()))
                                 .toList())
                         : pushes.recover(pushed),
-                selected -> commands.recover(sparesHeld ? selected.withoutHeld(mirror, topics) : selected, permits));
+                selected -> commands.recover(sparesHeld ? selected.withoutHeld(mirror, topics) : selected, permits, keptIds));
     }
 
     @Override
@@ -593,7 +599,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
 
         @Override
         public CompletableFuture<List<TopicResult>> recover(String topic, Set<Permit> permits) {
-            return commands.recover(TopicSelection.of(mirror, List.of(topic), List.of()), permits);
+            return commands.recover(TopicSelection.of(mirror, List.of(topic), List.of()), permits, List.of());
         }
     }
 }
