@@ -556,4 +556,37 @@ class RecreatedTopicTest {
             assertThat(world.snapshot().offsets()).isEqualTo(before.offsets());
         });
     }
+
+    /** The group commits beyond its mirrored output, and the source loses the topic so long after the commit has been synced. */
+    @ParameterizedTest
+    @CsvSource({"0, true", "0, false", "5000, false"})
+    void aLostTopicCoversNoOffsetsThatItHasNotPassed(long lostAfterMs, boolean recreated) {
+        UndoWorld.simulate(1, world -> {
+            world.mirror.configs.put("topics.include", ".*");
+            world.source.create("other", 1);
+            Snapshot before = mirrored(world);
+            ok(world.mirror.operator.alter("throttle.rate", "1"));
+            world.mirror.run(3_000);
+            long read = world.log(0).end;
+            IntStream.range(0, 100).forEach(number -> world.log(1).appendBatch(1, 500));
+            world.source.groups.commit(GROUP, TOPIC, 0, read, -1);
+            while (world.mirror.committed(GROUP, TOPIC, 0) != read) {
+                world.mirror.run(1);
+            }
+            world.mirror.run(lostAfterMs);
+            assertThat(world.mirror.log(TOPIC, 1).end()).isLessThan(world.log(1).end);
+
+            world.deleteOnSource();
+            if (recreated) {
+                world.source.create(TOPIC, PARTITIONS);
+            }
+            // A further round does not wait for the lost topic.
+            world.source.groups.commit("another", "other", 0, 0, -1);
+            ok(world.mirror.operator.alter("throttle.rate", null));
+            world.mirror.run(2 * SYNCS_MS);
+            ok(world.undo());
+
+            assertThat(world.snapshot().offsets()).isEqualTo(before.offsets());
+        });
+    }
 }

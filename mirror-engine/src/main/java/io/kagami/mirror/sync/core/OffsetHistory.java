@@ -59,6 +59,12 @@ public record OffsetHistory(List<Entry> entries) {
         return at(round).orElse(entries.get(0).value());
     }
 
+    /** Without the values of later rounds, except for the oldest that is known. */
+    public OffsetHistory upTo(long round) {
+        long count = entries.stream().filter(entry -> entry.round() <= round).count();
+        return new OffsetHistory(List.copyOf(entries.subList(0, (int) Math.max(1, count))));
+    }
+
     /**
      * A lower value is a reset on the source. It replaces the higher ones of earlier rounds, because the group must process those records again.
      *

@@ -108,6 +108,40 @@ public final class SyncRounds {
                 .ifPresent(i -> rounds.remove((int) i));
     }
 
+    /**
+     * The topics of which the source has lost records, each with the last round that it has passed. Later rounds do not wait for such a topic, so they
+     * must have none of its offsets. It must precede {@link #onSurvey}.
+     */
+    public Map<Uuid, Long> lost(SourceSurvey survey, List<TopicProgress> topics) {
+        Map<Uuid, Long> lost = new HashMap<>();
+        for (TopicProgress topic : topics) {
+            if (IntStream.range(0, topic.partitions().size()).anyMatch(i -> hasLost(survey, topic, i))) {
+                lost.put(topic.id(), lastPassed(topic));
+            }
+        }
+        return lost;
+    }
+
+    /** End offsets are read by name, so those of a topic that was recreated just after the listing only look lower. */
+    private boolean hasLost(SourceSurvey survey, TopicProgress topic, int partition) {
+        PartitionName at = new PartitionName(topic.name(), partition);
+        return survey.hasLost(at)
+                || (!rounds.isEmpty()
+                        && survey.end(at) >= 0
+                        && survey.end(at) < newest().end(topic.id(), partition).offset());
+    }
+
+    /** If it has passed none of the kept rounds, it is the one before them. */
+    private long lastPassed(TopicProgress topic) {
+        return rounds.reversed().stream()
+                .filter(round -> IntStream.range(0, topic.partitions().size())
+                        .allMatch(i ->
+                                round.isPassed(topic.id(), i, topic.partitions().get(i))))
+                .map(SyncRound::id)
+                .findFirst()
+                .orElse(rounds.isEmpty() ? 0 : rounds.getFirst().id() - 1);
+    }
+
     /** Gives the rounds their end offsets. Returns whether the newest waits for a partition that the mirror has yet to create. */
     public boolean onSurvey(SourceSurvey survey, List<TopicProgress> topics) {
         if (rounds.isEmpty()) {

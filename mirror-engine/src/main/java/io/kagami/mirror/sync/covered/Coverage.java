@@ -198,6 +198,17 @@ public final class Coverage implements GroupSync.Listener {
 
     private void onSurvey(Batch batch, long readAtMs, SourceSurvey survey, List<TopicProgress> progress) {
         surveyed = newOffsets();
+        store.rounds().lost(survey, progress).forEach((topicId, passed) -> {
+            // A stopped topic has its choice already.
+            if (mirror.cluster()
+                    .topicWithId(topicId)
+                    .filter(topic -> topic.role().isMirrored())
+                    .isPresent()) {
+                batch.offsets.removeTopic(topicId);
+                batch.syncedAtMs.remove(topicId);
+                store.dropOffsetsAfter(topicId, passed);
+            }
+        });
         if (!batch.offsets.isEmpty()) {
             store.addRound(batch.offsets, readAtMs, batch.syncedAtMs);
         }

@@ -202,6 +202,19 @@ public final class CoveredStore {
         onChanged(key);
     }
 
+    /** Later rounds then have the topic's offsets of this one. */
+    void dropOffsetsAfter(Uuid topicId, long round) {
+        List<SyncedOffsets.Key> later = histories
+                .ofTopic(topicId)
+                .filter(each -> !each.getValue().upTo(round).equals(each.getValue()))
+                .map(Map.Entry::getKey)
+                .toList();
+        for (SyncedOffsets.Key key : later) {
+            set(key, histories.get(key).upTo(round));
+            onChanged(key);
+        }
+    }
+
     List<Uuid> topicIds() {
         return histories.topics();
     }

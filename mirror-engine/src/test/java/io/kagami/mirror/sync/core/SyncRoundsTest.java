@@ -261,6 +261,25 @@ class SyncRoundsTest {
     }
 
     @Test
+    void aLostTopicIsNamedWithTheLastRoundThatItHasPassed() {
+        SourceSurvey deleted = withOther(survey(4, 10), 0, -1L);
+        assertThat(rounds.lost(deleted, both(at(0), at(0)))).containsValue(0L);
+        add(withOther(survey(2, 10), 1, 5L), both(at(0), at(0)));
+        add(withOther(survey(3, 10), 1, 8L), both(at(0), at(0)));
+
+        assertThat(rounds.lost(deleted, both(at(0), at(4))).values()).containsExactly(1L);
+        assertThat(rounds.lost(deleted, both(at(0), at(7))).values()).containsExactly(2L);
+        assertThat(rounds.lost(deleted, both(at(0), at(8))).values()).containsExactly(3L);
+        assertThat(rounds.lost(withOther(survey(4, 10), 1, 0L), both(at(0), at(7)))
+                        .values())
+                .as("recreated after the listing")
+                .containsExactly(2L);
+        for (SourceSurvey intact : List.of(withOther(survey(4, 10), 1, 8L), SourceSurvey.FAILED)) {
+            assertThat(rounds.lost(intact, both(at(0), at(7)))).isEmpty();
+        }
+    }
+
+    @Test
     void aTopicThatIsNeverCreatedIsLeftOutForGood() {
         long due = 2 + SyncRounds.ABSENT_MAX_MS / 1000;
         add(survey(1, 10), mirror(at(10)));
