@@ -47,7 +47,7 @@ public final class FakeCluster implements ClusterClient {
     boolean withoutOperations;
 
     /** With its tagged fields. */
-    volatile MirrorTopicsRequest lastCommand;
+    public volatile MirrorTopicsRequest lastCommand;
     /** A command gets its response after so many polls for its progress. */
     final AtomicInteger pollsBeforeResponse = new AtomicInteger();
 

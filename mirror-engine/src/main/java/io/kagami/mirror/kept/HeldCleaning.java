@@ -2,10 +2,6 @@ package io.kagami.mirror.kept;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.kagami.mirror.status.RemovalCount;
-import io.kagami.mirror.source.SourceKey;
-import io.kagami.mirror.source.EndOffsets;
-import java.io.IOException;
 import io.kagami.log.core.Removal.Extent;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.Feature;
@@ -14,13 +10,17 @@ import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.KeptRange.Purpose;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.source.EndOffsets;
 import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.SourceKey;
+import io.kagami.mirror.status.RemovalCount;
 import io.kagami.mirror.status.RemovalReach;
 import io.kagami.mirror.sync.configs.core.DestinationConfigs;
 import io.kagami.mirror.sync.configs.core.HeldRecords;
 import io.kagami.mirror.sync.configs.core.RetentionRules;
 import io.kagami.mirror.sync.configs.core.SourcePolicy;
 import io.kagami.protocol.status.KeptItem.Cause;
+import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -104,11 +104,12 @@ record HeldCleaning(MirrorContext mirror, SourceCluster source, PartitionLeaders
 
     /** The reach is read first, so that the count covers it. */
     CompletableFuture<Count> count(Cause cause, LocalTopic topic) {
-        return of(cause, topic).thenCompose(cleaning -> (keepsUncounted(cause)
-                        ? reach(cleaning)
-                        : completedFuture(List.<RemovalReach>of()))
-                .thenCompose(reaches -> leaders.countRemovals(cleaning.sourceStarts(), cleaning.configs())
-                        .thenApply(removed -> new Count(removed, reaches))));
+        return of(cause, topic)
+                .thenCompose(cleaning -> (keepsUncounted(cause)
+                                ? reach(cleaning)
+                                : completedFuture(List.<RemovalReach>of()))
+                        .thenCompose(reaches -> leaders.countRemovals(cleaning.sourceStarts(), cleaning.configs())
+                                .thenApply(removed -> new Count(removed, reaches))));
     }
 
     /** Whether an accept of such an item keeps what its preview has not counted. */
@@ -132,8 +133,8 @@ record HeldCleaning(MirrorContext mirror, SourceCluster source, PartitionLeaders
                         RETRY_MS,
                         () -> of(cause, topic)
                                 .thenCompose(cleaning -> reach(cleaning)
-                                        .thenCompose(now ->
-                                                leaders.keepLogs(uncounted(cause, topic, cleaning, listed, now), UNCOUNTED))))
+                                        .thenCompose(now -> leaders.keepLogs(
+                                                uncounted(cause, topic, cleaning, listed, now), UNCOUNTED))))
                 .thenApply(kept -> kept.stream()
                         .flatMap(log -> Stream.ofNullable(log.kept()))
                         .map(each -> each.keptId()

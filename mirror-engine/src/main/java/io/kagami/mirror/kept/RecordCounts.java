@@ -108,7 +108,13 @@ record RecordCounts(MirrorContext mirror, PartitionLeaders leaders, HeldCleaning
         }
         return switch (item.cause()) {
             case CONFIG_HELD, RECORDS_HELD, HELD_AFTER_FAILOVER ->
-                held.count(item.cause(), topic).thenApply(count -> new Count(LogItems.whole(parts).part(count.removed().records(), count.removed().exact()), count.reaches()));
+                held.count(item.cause(), topic)
+                        .thenApply(count -> new Count(
+                                LogItems.whole(parts)
+                                        .part(
+                                                count.removed().records(),
+                                                count.removed().exact()),
+                                count.reaches()));
             case RETENTION_GAP ->
                 countAll(item, parts.stream().filter(LogItems::isHalted).toList())
                         .thenApply(plain);

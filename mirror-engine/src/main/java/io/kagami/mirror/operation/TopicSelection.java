@@ -1,7 +1,5 @@
 package io.kagami.mirror.operation;
 
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.TopicPrefix;
 import io.kagami.mirror.core.TopicSelector;
@@ -21,6 +19,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
 
 /**

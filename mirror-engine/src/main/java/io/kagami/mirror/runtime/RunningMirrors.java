@@ -370,7 +370,11 @@ public final class RunningMirrors implements MirrorEngine, Coordinators {
             String mirror, List<String> topics, List<String> exclude, Set<Permit> permits, List<String> keptIds) {
         // A repeated recopy would empty the log again. Every other command finds what its first run did.
         return atCoordinator(
-                mirror, !permits.contains(Permit.RECOPY), coordinator -> keptIds.isEmpty() ? coordinator.recover(topics, exclude, permits) : coordinator.recoverConfirmed(topics, exclude, permits, keptIds));
+                mirror,
+                !permits.contains(Permit.RECOPY),
+                coordinator -> keptIds.isEmpty()
+                        ? coordinator.recover(topics, exclude, permits)
+                        : coordinator.recoverConfirmed(topics, exclude, permits, keptIds));
     }
 
     @Override

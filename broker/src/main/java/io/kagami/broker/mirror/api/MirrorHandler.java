@@ -212,7 +212,8 @@ public final class MirrorHandler {
                     Errors.INVALID_REQUEST.code(),
                     "A dry run of recover needs the same release on every node. Finish the upgrade first.");
         }
-        return sorted(engine.recover(request.mirror(), request.topics(), request.exclude(), permits, request.keptIds()));
+        return sorted(
+                engine.recover(request.mirror(), request.topics(), request.exclude(), permits, request.keptIds()));
     }
 
     CompletionStage<MirrorResponse> stop(MirrorTopicsRequest request) {
@@ -511,8 +512,9 @@ public final class MirrorHandler {
 
     private CompletionStage<MirrorDescription> describeOne(String name, DescribeClusterMirrorsRequest request) {
         return request.checkSource()
-                ? engine.checkSource(name).thenCompose(check -> engine.describe(name, request.withPartitions())
-                        .thenApply(described -> described.with(check)))
+                ? engine.checkSource(name)
+                        .thenCompose(check -> engine.describe(name, request.withPartitions())
+                                .thenApply(described -> described.with(check)))
                 : engine.describe(name, request.withPartitions());
     }
 

@@ -58,7 +58,7 @@ public final class NodeKeptRanges implements AutoCloseable {
         KeptLeader leader = new KeptLeader(node.cluster(), node.partitions(), store, readers);
         this.upkeep = new KeptUpkeep(leader);
         this.salvage = new SalvageLoop(node.partitions(), offloaded);
-        this.files = new NodeSavedRanges(node, logs.newSalvageInventory(), store);
+        this.files = new NodeSavedRanges(node, logs.newSalvageInventory(), store, writer);
         this.retained = new RetainLoop(node, logs.newRetainedSegments(), writer, this::importSoon);
         node.calls().serve(KeptCalls.class, key -> leader);
         node.calls().serve(SavedRangeCalls.class, key -> files);

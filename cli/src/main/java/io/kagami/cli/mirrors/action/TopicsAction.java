@@ -1,12 +1,12 @@
 package io.kagami.cli.mirrors.action;
 
-import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.option.TopicOptions;
 import io.kagami.cli.view.Answer;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.PrivateApi;
 import java.util.List;
 import picocli.CommandLine.Mixin;

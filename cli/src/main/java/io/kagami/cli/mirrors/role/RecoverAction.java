@@ -1,8 +1,5 @@
 package io.kagami.cli.mirrors.role;
 
-import java.util.Objects;
-import io.kagami.protocol.status.KeptItem;
-import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.mirrors.action.Change;
 import io.kagami.cli.mirrors.action.Confirmation;
@@ -18,12 +15,15 @@ import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.KeptItem;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.TopicSummary;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -167,8 +167,7 @@ public final class RecoverAction extends TopicsAction {
 
     /** One sentence with the total of the dry run. */
     private String removals() {
-        return counted
-                .map(causes -> " It removes " + (has(causes, StatusCode.ACCEPT_REMOVES_AT_MOST) ? "up to " : "")
+        return counted.map(causes -> " It removes " + (has(causes, StatusCode.ACCEPT_REMOVES_AT_MOST) ? "up to " : "")
                         + Numbers.count(total(causes, StatusCode.ACCEPT_REMOVES, "records")
                                 + total(causes, StatusCode.ACCEPT_REMOVES_AT_MOST, "records"))
                         + " of the present records, possibly without keeping them.")

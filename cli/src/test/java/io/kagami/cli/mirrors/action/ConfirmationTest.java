@@ -2,8 +2,6 @@ package io.kagami.cli.mirrors.action;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.protocol.status.Notice;
-import io.kagami.protocol.status.KeptItem;
 import io.kagami.cli.Described;
 import io.kagami.cli.ShellRun;
 import io.kagami.protocol.MirrorError;
@@ -15,6 +13,8 @@ import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.client.AnswerLost;
 import io.kagami.protocol.client.UnsupportedApi;
+import io.kagami.protocol.status.KeptItem;
+import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.List;
@@ -182,12 +182,12 @@ class ConfirmationTest {
                 .isEqualTo(new MirrorTopicsRequest("m", List.of("t"), List.of(), List.of()));
     }
 
-    private Object acceptAfter(Notice preview, String options) {
+    private MirrorTopicsRequest acceptAfter(Notice preview, String options) {
         shell.cluster.answers.put(
                 PrivateApi.RECOVER_MIRROR_TOPICS,
                 new MirrorResponse((short) 0, null, List.of(TopicResult.of("t", Errors.NONE, preview)), List.of()));
         assertThat(run("recover m --topics t --accept-config" + options, "y")).isZero();
-        return shell.cluster.asked.getLast();
+        return shell.cluster.lastCommand;
     }
 
     @Test

@@ -459,7 +459,8 @@ class AcceptTest extends KeptScenarios {
             assertThat(codes(world.operator.command(PrivateApi.RECOVER_MIRROR_TOPICS, confirmed)))
                     .contains(StatusCode.KEPT_REMAINS);
 
-            world.await("the config", () -> value.equals(world.topic("t1").configs().get(key)));
+            world.await(
+                    "the config", () -> value.equals(world.topic("t1").configs().get(key)));
             assertKept("t1", Cause.UNCOUNTED, 15 - firstKept);
             assertThat(keptOffsets("t1")).isEqualTo(offsets(firstKept, 15));
         });
@@ -480,7 +481,9 @@ class AcceptTest extends KeptScenarios {
                     .singleElement()
                     .matches(topic -> topic.causes().getFirst().is(StatusCode.KEPT_CHANGED));
             world.run(10_000);
-            assertThat(kept()).extracting(KeptItem::topic, KeptItem::cause).containsExactly(tuple("t1", Cause.CONFIG_HELD));
+            assertThat(kept())
+                    .extracting(KeptItem::topic, KeptItem::cause)
+                    .containsExactly(tuple("t1", Cause.CONFIG_HELD));
         });
     }
 

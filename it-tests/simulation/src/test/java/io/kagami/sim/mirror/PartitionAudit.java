@@ -248,6 +248,7 @@ final class PartitionAudit {
             boolean mayBeLocal = source.env.nowMs() - lastWritableMs < auditor.inFlightMs()
                     // A point can be from before a recreation.
                     || (topic.role().lastStop().isUndo() && origin(added, Uuid.ZERO_UUID) != null)
+                    || (topic.role().lastStop().isUndo() && earlier.stream().anyMatch(other -> isRestamped(other, added)))
                     || ((added.header().isControlBatch() || added.next() <= handedOverEnd() || skipsSchemaIds(added))
                             && topic.desired() == Desired.STOPPED)
                     || (!fresh
@@ -286,6 +287,13 @@ final class PartitionAudit {
         return isPadding(added)
                 ? earlier.header().isTransactional() || isPadding(earlier)
                 : contents(earlier.records()).containsAll(contents(added.records()));
+    }
+
+    /** Records that an undo returns from a replaced topic raise the epochs of the batches after them. */
+    private static boolean isRestamped(Stored before, Stored after) {
+        return after != null
+                && before.epoch() < after.epoch()
+                && contents(before.records()).equals(contents(after.records()));
     }
 
     private static boolean skipsSchemaIds(Stored batch) {
@@ -516,6 +524,7 @@ final class PartitionAudit {
                 .filter(batch -> !batch.header().isControlBatch()
                         && batch.next() > log.start()
                         && !has(log, batch)
+                        && !isRestamped(batch, log.batches().get(batch.base()))
                         && saved.stream()
                                 .noneMatch(entry ->
                                         entry.firstOffset() < batch.next() && entry.lastOffset() >= batch.next() - 1))

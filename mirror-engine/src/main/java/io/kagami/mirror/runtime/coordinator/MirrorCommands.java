@@ -2,9 +2,6 @@ package io.kagami.mirror.runtime.coordinator;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import java.util.function.Function;
-import io.kagami.protocol.status.Notice;
-import io.kagami.mirror.kept.ConfigAcceptance;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.copy.start.Discovery;
 import io.kagami.mirror.core.Desired;
@@ -13,6 +10,7 @@ import io.kagami.mirror.core.role.Command;
 import io.kagami.mirror.core.role.RoleFlags;
 import io.kagami.mirror.core.role.Verdict;
 import io.kagami.mirror.failover.stop.StopCommands;
+import io.kagami.mirror.kept.ConfigAcceptance;
 import io.kagami.mirror.operation.CommandResults;
 import io.kagami.mirror.operation.TopicResults;
 import io.kagami.mirror.operation.TopicSelection;
@@ -22,6 +20,7 @@ import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.sync.Syncs;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,6 +28,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
@@ -78,7 +78,9 @@ final class MirrorCommands {
                                 ? new RecopyPreview(mirror, source, leaders).of(selected.topics())
                                 : acceptance.count(selected.names(), permits.contains(Permit.DRY_RUN)))
                 .thenCompose(removals -> keepAndRecover(selected, permits, confirmed)
-                        .thenApply(results -> plus(results, topic -> Stream.ofNullable(removals.get(topic)).toList())));
+                        .thenApply(results -> plus(
+                                results,
+                                topic -> Stream.ofNullable(removals.get(topic)).toList())));
     }
 
     private CompletableFuture<List<TopicResult>> keepAndRecover(
@@ -88,7 +90,10 @@ final class MirrorCommands {
                     .filter(result -> result.errorCode() == 0)
                     .collect(Collectors.toMap(TopicResult::topic, TopicResult::causes));
             return recheckAndRecover(
-                            selected.without(kept.stream().filter(result -> result.errorCode() != 0).toList()), permits)
+                            selected.without(kept.stream()
+                                    .filter(result -> result.errorCode() != 0)
+                                    .toList()),
+                            permits)
                     .thenApply(results -> plus(results, topic -> notes.getOrDefault(topic, List.of())));
         });
     }
@@ -151,13 +156,14 @@ final class MirrorCommands {
         }
         // Partitions read the permits from this metadata record when they align.
         Set<Permit> stored = RoleFlags.ofRecover(permits);
-        return outcomes.stateEpochs(toMirror).thenCompose(before -> propose(toMirror, Desired.MIRRORING, stored)
-                .thenCompose(proposed -> {
-                    if (permits.contains(Permit.ACCEPT_CONFIG)) {
-                        syncs.acceptConfigs(toChange);
-                    }
-                    return outcomes.await(toMirror, before, results);
-                }));
+        return outcomes.stateEpochs(toMirror)
+                .thenCompose(before -> propose(toMirror, Desired.MIRRORING, stored)
+                        .thenCompose(proposed -> {
+                            if (permits.contains(Permit.ACCEPT_CONFIG)) {
+                                syncs.acceptConfigs(toChange);
+                            }
+                            return outcomes.await(toMirror, before, results);
+                        }));
     }
 
     CompletableFuture<List<TopicResult>> pause(TopicSelection selected) {

@@ -302,7 +302,8 @@ public final class MirrorCoordinator implements CoordinatorCalls {
                                 .map(topic -> TopicResults.ok(topic.name()))
                                 .toList())
                         : pushes.recover(pushed),
-                selected -> commands.recover(sparesHeld ? selected.withoutHeld(mirror, topics) : selected, permits, keptIds));
+                selected -> commands.recover(
+                        sparesHeld ? selected.withoutHeld(mirror, topics) : selected, permits, keptIds));
     }
 
     @Override

@@ -2,9 +2,9 @@ package io.kagami.mirror.undo.coordinator;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.KeptRange;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.undo.core.LogRewrite;
