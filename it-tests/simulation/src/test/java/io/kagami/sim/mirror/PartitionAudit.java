@@ -248,7 +248,8 @@ final class PartitionAudit {
             boolean mayBeLocal = source.env.nowMs() - lastWritableMs < auditor.inFlightMs()
                     // A point can be from before a recreation.
                     || (topic.role().lastStop().isUndo() && origin(added, Uuid.ZERO_UUID) != null)
-                    || (topic.role().lastStop().isUndo() && earlier.stream().anyMatch(other -> isRestamped(other, added)))
+                    || (topic.role().lastStop().isUndo()
+                            && earlier.stream().anyMatch(other -> isRestamped(other, added)))
                     || ((added.header().isControlBatch() || added.next() <= handedOverEnd() || skipsSchemaIds(added))
                             && topic.desired() == Desired.STOPPED)
                     || (!fresh
