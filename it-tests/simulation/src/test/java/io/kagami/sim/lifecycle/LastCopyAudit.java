@@ -1,5 +1,7 @@
 package io.kagami.sim.lifecycle;
 
+import io.kagami.protocol.status.KeptItem;
+import org.apache.kafka.common.Uuid;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.protocol.ledger.LedgerEntry;
@@ -80,6 +82,10 @@ final class LastCopyAudit {
     private final Set<Row> damaged = new HashSet<>();
     private final Set<Map<String, String>> acceptedConfigs = new HashSet<>();
     private final Set<Deletion> likePurges = new HashSet<>();
+
+    /** Of the first copy; null until it exists. */
+    private Uuid copyId;
+
     private long acceptedStart;
     private int acceptances;
     private long latestClockMs;
@@ -135,7 +141,15 @@ final class LastCopyAudit {
         return world.mirror.topic(topic.name);
     }
 
+    /** Whether the copy has made way for the source's new topic. Its records are then in kept ranges. */
+    boolean isSuperseded() {
+        return copyId != null && (image() == null || !image().id().equals(copyId));
+    }
+
     private void observe() {
+        if (isSuperseded()) {
+            return;
+        }
         wasMisconfigured |= topic.isMisconfigured();
         wasOnlyCompacted |= topic.has("compact") && !topic.has("delete");
         if (acceptances > 0) {
@@ -145,6 +159,7 @@ final class LastCopyAudit {
         if (log == null) {
             return;
         }
+        copyId = image().id();
         for (Node node : world.simulated.nodes()) {
             latestClockMs = Math.max(latestClockMs, node.machine().wallMs());
         }
@@ -234,7 +249,7 @@ final class LastCopyAudit {
         while (true) {
             long from = next;
             Records.Fetched fetched = reader.records.fetch(partition, from, IsolationLevel.READ_COMMITTED, FETCH_BYTES);
-            if (fetched.leader() != image().partition(0).leader()) {
+            if (isSuperseded() || fetched.leader() != image().partition(0).leader()) {
                 throw new RequestFailed(Errors.NOT_LEADER_OR_FOLLOWER, partition + " has another leader");
             }
             List<RecordBatch> batches = fetched.batches();
@@ -255,6 +270,15 @@ final class LastCopyAudit {
                 return new Read(rows, next);
             }
         }
+    }
+
+    private Read readKept() {
+        KeptCopies kept = world.simulated.kept();
+        Set<Row> rows = new HashSet<>();
+        kept.rangesOf(topic.name).stream()
+                .filter(range -> range.cause() == KeptItem.Cause.RECREATED)
+                .forEach(range -> rows.addAll(rows(kept.of(range))));
+        return new Read(rows, Long.MAX_VALUE);
     }
 
     private void judge(List<Row> expected, Read read) {
@@ -313,7 +337,7 @@ final class LastCopyAudit {
     /** The faults and the commands must have ended. */
     void finish() {
         List<Row> expected = List.copyOf(served);
-        judge(expected, reader.client.retry(LifecycleWorld.PATIENCE_MS, this::read));
+        judge(expected, isSuperseded() ? readKept() : reader.client.retry(LifecycleWorld.PATIENCE_MS, this::read));
         for (int seconds = 0; seconds < LEDGER_SECONDS && !unexplained().isEmpty(); seconds++) {
             world.mirror.run(1_000);
         }
@@ -327,7 +351,7 @@ final class LastCopyAudit {
         missed.keySet().forEach(row -> fates.accept(damaged.contains(row) ? Fate.DAMAGED : Fate.SALVAGED));
         checkAlarms();
         checkPurges();
-        if (!topic.exists() && hadOffset) {
+        if (!topic.exists() && hadOffset && !isSuperseded()) {
             world.require(
                     reader.committed(ManagedTopic.GROUP, topic.name, 0) >= 0,
                     Invariant.OLD_COPY,
@@ -376,7 +400,7 @@ final class LastCopyAudit {
     }
 
     private List<LedgerEntry> ledger() {
-        return world.mirror.auditor.stores().ledger(image().id(), 0);
+        return world.mirror.auditor.stores().ledger(copyId, 0);
     }
 
     private List<Row> unexplained() {

@@ -111,6 +111,9 @@ final class Mistakes {
         if (random.nextInt(6) == 0) {
             current = Mix.pick(random, audits);
         }
+        if (current.isSuperseded()) {
+            return;
+        }
         Event event = Mix.pick(random, random.nextInt(4) == 0 ? List.of(Event.values()) : likelyEvents());
         world.simulated.note("MISTAKES", current.topic.name + " is " + world.role(current.topic.name) + ": " + event);
         run(event, current, current.topic);
@@ -232,7 +235,7 @@ final class Mistakes {
     /** The faults and the commands must have ended. The operator fails over each topic that the source has lost, as the guide says. */
     void check() {
         for (LastCopyAudit audit : audits) {
-            if (!audit.topic.exists() && world.role(audit.topic.name).followsSource()) {
+            if (!audit.topic.exists() && !audit.isSuperseded() && world.role(audit.topic.name).followsSource()) {
                 Operator.ok(commands.send(Order.of(Command.FAILOVER, audit.topic.name, "force")));
             }
         }
