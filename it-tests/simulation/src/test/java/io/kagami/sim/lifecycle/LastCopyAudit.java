@@ -1,10 +1,9 @@
 package io.kagami.sim.lifecycle;
 
-import io.kagami.protocol.status.KeptItem;
-import org.apache.kafka.common.Uuid;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.protocol.ledger.LedgerEntry;
+import io.kagami.protocol.status.KeptItem;
 import io.kagami.sim.client.ReadCommitted;
 import io.kagami.sim.client.Records;
 import io.kagami.sim.client.RequestFailed;
@@ -28,6 +27,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.RecordBatch;

@@ -235,7 +235,9 @@ final class Mistakes {
     /** The faults and the commands must have ended. The operator fails over each topic that the source has lost, as the guide says. */
     void check() {
         for (LastCopyAudit audit : audits) {
-            if (!audit.topic.exists() && !audit.isSuperseded() && world.role(audit.topic.name).followsSource()) {
+            if (!audit.topic.exists()
+                    && !audit.isSuperseded()
+                    && world.role(audit.topic.name).followsSource()) {
                 Operator.ok(commands.send(Order.of(Command.FAILOVER, audit.topic.name, "force")));
             }
         }
