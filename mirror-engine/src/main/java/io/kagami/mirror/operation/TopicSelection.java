@@ -19,6 +19,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
@@ -66,6 +68,15 @@ public record TopicSelection(List<LocalTopic> topics, List<TopicResult> refused,
                         topic.name(), mirror.decide(topic, command).cause())));
         return new TopicSelection(
                 topics.stream().filter(topic -> topic.role().isMirrored()).toList(), results, pushed);
+    }
+
+    /** Leaves out the topics of these refusals, and reports them. */
+    public TopicSelection without(List<TopicResult> refusals) {
+        Set<String> names = refusals.stream().map(TopicResult::topic).collect(Collectors.toSet());
+        return new TopicSelection(
+                topics.stream().filter(topic -> !names.contains(topic.name())).toList(),
+                Stream.concat(refused.stream(), refusals.stream()).toList(),
+                pushed);
     }
 
     /** For a command that truncates: leaves out the topics with held records, unless they are named. */

@@ -6,6 +6,7 @@ import io.kagami.cli.view.Answer;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.PrivateApi;
 import java.util.List;
 import picocli.CommandLine.Mixin;
@@ -37,12 +38,16 @@ public abstract class TopicsAction extends MirrorAction {
         return List.of();
     }
 
+    protected MirrorTopicsRequest request(List<String> options) {
+        return selection.request(mirror, options);
+    }
+
     @Override
     protected int run() {
         selection.requireTopics();
         MirrorResponse response;
         try (Wire wire = connect()) {
-            response = change(wire, api, selection.request(mirror, options()));
+            response = change(wire, api, request(options()));
         }
         return report(MirrorResult.ofTopics(this, mirror, false), response);
     }

@@ -13,6 +13,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.KeptItem;
+import io.kagami.protocol.status.KeptItem.Cause;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.client.ReadCommitted;
 import io.kagami.sim.fault.Health;
@@ -23,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.record.internal.SimpleRecord;
@@ -85,6 +88,41 @@ class UndoToPointTest {
                                     .size())
                             .sum())
                     .isEqualTo(bad);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 4})
+    void aPurgeThatSpansThePointKeepsOnlyWhatHasNotReturned(int bad) {
+        UndoWorld.withBackup(1, world -> {
+            world.mirrorTopic(Map.of());
+            Map<Long, SimpleRecord> all = world.onSource(0);
+            world.source.groups.commit(GROUP, TOPIC, 0, world.log(0).end, -1);
+            world.settle();
+            world.log(0).trim(world.log(0).end - 10);
+            Snapshot before = world.snapshot();
+            long timeMs = point(world);
+            world.write(0, bad);
+            world.source.groups.commit(GROUP, TOPIC, 0, world.log(0).end, -1);
+            world.settle();
+            world.log(0).trim(world.log(0).end);
+            world.settle();
+            assertThat(world.simulated.kept().ranges()).hasSize(1);
+
+            ok(world.undo(timeMs));
+
+            assertThat(world.snapshot()).isEqualTo(before);
+            assertThat(world.mirror.operator.kept(TOPIC).items().stream()
+                            .collect(Collectors.toMap(KeptItem::cause, KeptItem::records)))
+                    .isEqualTo(
+                            bad == 0
+                                    ? Map.of(Cause.PURGED, all.size() - 10L)
+                                    : Map.of(Cause.PURGED, all.size() - 10L, Cause.UNDONE, (long) bad));
+
+            world.requireStandby();
+            ok(world.undo());
+            assertThat(world.onSource(0)).containsAllEntriesOf(all).hasSize(all.size() + 2);
+            assertThat(world.keptCauses()).isEqualTo(bad == 0 ? List.of() : List.of("UNDONE"));
         });
     }
 
