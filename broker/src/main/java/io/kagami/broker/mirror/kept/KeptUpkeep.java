@@ -128,6 +128,15 @@ final class KeptUpkeep {
     }
 
     private CompletionStage<?> tendLog(ClusterImage image, KeptRange range, Partition log, long stillRounds) {
+        // No tool can reach the range's configs, so it must return from the bucket with its origin.
+        Map<String, String> offloading = image.topic(range.origin().topicId())
+                .map(origin -> offloading(origin.configs()))
+                .orElse(null);
+        if (offloading != null
+                && !offloading.equals(offloading(
+                        KeptLogs.topic(image, range.name()).orElseThrow().configs()))) {
+            return leader.cluster().propose(new TopicConfigChanged(log.topicId(), offloading));
+        }
         if (range.isEmpty() && !ProduceJournals.isNeeded(range, image)) {
             return stillRounds < ABANDONED_ROUNDS ? completedFuture(null) : replace(range, Optional.empty());
         }
@@ -138,15 +147,6 @@ final class KeptUpkeep {
                 && (!log.view().evicted().isEmpty()
                         || (segments.size() > 1 && segments.get(1).baseOffset() <= first))) {
             return log.deleteRecords(first);
-        }
-        // No tool can reach the range's configs, so it must return from the bucket with its origin.
-        Map<String, String> offloading = image.topic(range.origin().topicId())
-                .map(origin -> offloading(origin.configs()))
-                .orElse(null);
-        if (offloading != null
-                && !offloading.equals(offloading(
-                        KeptLogs.topic(image, range.name()).orElseThrow().configs()))) {
-            return leader.cluster().propose(new TopicConfigChanged(log.topicId(), offloading));
         }
         Optional<List<Integer>> replicas = wantedReplicas(image, range);
 
