@@ -51,9 +51,11 @@ final class OffloadAudit {
         tick();
     }
 
-    List<BucketHead> offloaded() {
-        return image.bucket().heads().values().stream()
-                .filter(BucketHead::isOffloaded)
+    /** The topics that have offloaded records. */
+    List<TopicImage> offloaded() {
+        return image.bucket().heads().entrySet().stream()
+                .filter(head -> head.getValue().isOffloaded())
+                .flatMap(head -> image.topic(head.getKey().topicId()).stream())
                 .toList();
     }
 

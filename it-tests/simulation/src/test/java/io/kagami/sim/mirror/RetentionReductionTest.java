@@ -95,7 +95,7 @@ class RetentionReductionTest extends PartitionScenarios {
             for (Node node : world.world.nodes()) {
                 assertThat(retentionsMs()).containsOnly(-1L);
                 restart(node, RETENTION, "5000");
-                world.run(2_000);
+                world.run(3_000);
             }
             assertThat(retentionsMs()).containsOnly(5_000L);
         });

@@ -219,15 +219,17 @@ public final class SourceGroups {
                 node,
                 new OffsetFetchRequestGroup().setGroupId(request.groupId()).setTopics(null),
                 request.requireStable());
-        group.topics().forEach(topic -> topic.partitions().forEach(row -> body.topics()
-                .add(new OffsetFetchResponseTopic()
-                        .setName(topic.name())
-                        .setPartitions(List.of(new OffsetFetchResponsePartition()
-                                .setPartitionIndex(row.partitionIndex())
-                                .setCommittedOffset(row.committedOffset())
-                                .setCommittedLeaderEpoch(row.committedLeaderEpoch())
-                                .setErrorCode(row.errorCode())
-                                .setMetadata(row.metadata()))))));
+        group.topics()
+                .forEach(topic -> topic.partitions()
+                        .forEach(row -> body.topics()
+                                .add(new OffsetFetchResponseTopic()
+                                        .setName(topic.name())
+                                        .setPartitions(List.of(new OffsetFetchResponsePartition()
+                                                .setPartitionIndex(row.partitionIndex())
+                                                .setCommittedOffset(row.committedOffset())
+                                                .setCommittedLeaderEpoch(row.committedLeaderEpoch())
+                                                .setErrorCode(row.errorCode())
+                                                .setMetadata(row.metadata()))))));
         return body.setErrorCode(group.errorCode());
     }
 
