@@ -2,6 +2,7 @@ package io.kagami.sim.mirror;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.metadata.core.PartitionImage;
 import io.kagami.log.DamagedRange;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
@@ -160,17 +161,23 @@ abstract class DamageScenarios extends PartitionScenarios {
     }
 
     void acknowledgeLosses() {
-        world.await("the recorded losses", () -> world.world.nodes().stream()
-                .flatMap(node -> node.repairs().damage().stream())
-                .allMatch(damage -> damage.range().state() == DamagedRange.State.RECORDED));
+        world.await(
+                "the recorded losses",
+                () -> world.world.nodes().stream()
+                        .flatMap(node -> node.repairs().damage().stream())
+                        .allMatch(damage -> damage.range().state() == DamagedRange.State.RECORDED));
         Operator.CliResult result = world.operator.cli("ledger", "--acknowledge");
         assertThat(result.exitCode()).as("%s", result).isZero();
     }
 
-    /** Starts no scrub. */
+    /** Starts no scrub. A kept range goes on lacking the records that no copy has. */
     void awaitRefill() {
-        world.await("the refill", () -> world.world.nodes().stream()
-                .allMatch(node -> node.repairs().damage().isEmpty()));
+        world.await(
+                "the refill",
+                () -> world.world.nodes().stream()
+                        .flatMap(node -> node.repairs().damage().stream())
+                        .allMatch(damage -> OwnTopics.isKept(damage.topic())
+                                && !damage.range().isPending()));
         assertAllRecords();
     }
 
