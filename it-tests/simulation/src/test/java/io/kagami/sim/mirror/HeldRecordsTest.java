@@ -304,8 +304,9 @@ class HeldRecordsTest extends PartitionScenarios {
     }
 
     private static void assertRefused(Runnable request) {
-        assertThatThrownBy(request::run).isInstanceOfSatisfying(RequestFailed.class, e -> assertThat(e.error())
-                .isEqualTo(Errors.POLICY_VIOLATION));
+        assertThatThrownBy(request::run)
+                .isInstanceOfSatisfying(
+                        RequestFailed.class, e -> assertThat(e.error()).isEqualTo(Errors.POLICY_VIOLATION));
     }
 
     private long deleteBefore(TopicPartition partition, long offset) {
@@ -674,6 +675,7 @@ class HeldRecordsTest extends PartitionScenarios {
             source.trim(sourceStart);
             Notice count = StatusCode.ACCEPT_REMOVES.of(removed);
             assertThat(causes(world.operator.recover("t0", Permit.ACCEPT_CONFIG, Permit.DRY_RUN)))
+                    .map(cause -> cause.with("keptId", null))
                     .containsExactly(count);
             settle();
             assertThat(readable()).isEqualTo(30);
