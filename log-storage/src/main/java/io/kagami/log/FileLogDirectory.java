@@ -653,6 +653,9 @@ public final class FileLogDirectory implements LogDirectory {
         boolean open = old instanceof SegmentedLog;
         long point = open ? ((SegmentedLog) old).recoveryPoint() : offsets.recoveryPoint(name);
         long start = open ? ((SegmentedLog) old).recovery().startToWrite() : offsets.startOffset(name);
+        if (old instanceof SegmentedLog failed) {
+            failed.chain().markFirstSegmentAgain();
+        }
         if (old instanceof SegmentedLog failed
                 && failed.fault().orElseThrow().isDamage()
                 && !failed.recovery().isCutting()) {

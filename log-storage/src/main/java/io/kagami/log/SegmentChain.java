@@ -145,6 +145,13 @@ final class SegmentChain implements RecoveryPoint.DirectoryForce {
         }
     }
 
+    /** For a log that has failed, before it is opened anew: the disk may have lost the mark together with the first segment. */
+    void markFirstSegmentAgain() throws IOException {
+        if (FirstSegmentMark.find(disk.list(directory)).isEmpty()) {
+            markFirstSegment();
+        }
+    }
+
     /**
      * A segment begins where the one before ends, also when offsets are missing there: after a power cut a gap between two segments
      * then means lost bytes. Only an offset too far away for the index needs a gap, behind an empty segment.

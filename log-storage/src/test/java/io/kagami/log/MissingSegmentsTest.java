@@ -132,6 +132,28 @@ class MissingSegmentsTest {
         opensWithout(4, 8);
     }
 
+    @ParameterizedTest
+    @CsvSource({"0*0[.].*|first-segment-0, 0, 4", "0*[04][.].*|first-segment-0, 0, 8"})
+    void soDoThoseThatANewLogLosesWhileItIsOffline(String files, long from, long to) throws IOException {
+        FaultyDisk disk = new FaultyDisk();
+        PartitionLog failed = open(disk);
+        for (int i = 0; i < 7; i++) {
+            failed.appendMirrored(two(2L * i));
+        }
+        disk.broken = (op, path) -> op == Op.WRITE;
+        assertThatThrownBy(() -> failed.appendMirrored(two(14))).isInstanceOf(StorageFault.class);
+        failed.retire();
+        disk.broken = (op, path) -> false;
+        remove(files);
+
+        directory.heal(1_000_000);
+
+        LogView view = directory.get(NAME).orElseThrow().view();
+        assertThat(view.startOffset()).isZero();
+        assertThat(view.damage()).containsExactly(DamagedRange.pending(from, to));
+        assertThat(view.endOffset()).isEqualTo(14);
+    }
+
     @Test
     void aFileFromABackupRepairsTheLog() throws IOException, Pace.Stopped {
         sevenBatches();
