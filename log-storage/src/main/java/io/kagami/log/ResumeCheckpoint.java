@@ -12,6 +12,7 @@ import io.kagami.log.segment.SegmentState;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
@@ -42,6 +43,11 @@ final class ResumeCheckpoint {
 
     /** The point that was taken last, unless the log has changed below it. */
     private volatile Optional<Position> pending = Optional.empty();
+
+    private volatile Described described = new Described(SegmentList.of(List.of()), 0);
+
+    /** The first segments of a list that have stored states. They keep them, so a long log need not be walked again until it changes. */
+    private record Described(SegmentList segments, int count) {}
 
     /** What the heap keeps of a point. */
     record Position(long baseOffset, int segmentBytes, long offset, long startOffset, int fileBytes) {
@@ -101,7 +107,8 @@ final class ResumeCheckpoint {
         Position point = stored.orElse(null);
         long bytes = 0;
         boolean sealed = false;
-        for (int i = 0; i < segments.count(); i++) {
+        int first = point == null ? 0 : Math.min(describedIn(segments), segments.floor(point.baseOffset()));
+        for (int i = first; i < segments.count(); i++) {
             Segment segment = segments.get(i);
             boolean below = point != null && segment.baseOffset() < point.baseOffset();
             if (!below || !segment.hasStoredState()) {
@@ -116,6 +123,16 @@ final class ResumeCheckpoint {
         long cheapBytes =
                 BatchScan.WINDOW_BYTES + (point == null ? 0L : (long) BYTES_PER_FILE_BYTE * point.fileBytes());
         return (sealed || bytes > cheapBytes) && isHealthy() ? new Backlog(bytes, sealed) : Backlog.NONE;
+    }
+
+    private int describedIn(SegmentList segments) {
+        Described known = described;
+        int count = known.segments.equals(segments) ? known.count : 0;
+        while (count < segments.count() && segments.get(count).hasStoredState()) {
+            count++;
+        }
+        described = new Described(segments, count);
+        return count;
     }
 
     /** The flush of a damaged segment would take the log offline, and its repair removes the point anyway. */

@@ -1,12 +1,12 @@
 package io.kagami.log;
 
 import io.kagami.log.core.EpochHistory;
+import io.kagami.log.segment.SegmentChecksum;
 import io.kagami.log.segment.SegmentState;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.zip.CRC32C;
 
 /**
  * The state of a log between two appends, from which a start can continue without reading the earlier batches.
@@ -68,8 +68,6 @@ record ResumePoint(
     }
 
     private static int crc(ByteBuffer file) {
-        CRC32C crc = new CRC32C();
-        crc.update(file.slice(Integer.BYTES, file.limit() - Integer.BYTES));
-        return (int) crc.getValue();
+        return SegmentChecksum.crc(file.slice(Integer.BYTES, file.limit() - Integer.BYTES));
     }
 }

@@ -50,12 +50,17 @@ public record SegmentChecksum(HeaderDigest digest, Aborts aborts) {
 
     /** Empty if the file is missing or invalid. */
     public static Optional<SegmentChecksum> read(Disk disk, Path directory, long baseOffset) throws IOException {
+        return decode(readFile(disk, directory, baseOffset, BYTES));
+    }
+
+    /** The file's first bytes; none if it is missing. */
+    static ByteBuffer readFile(Disk disk, Path directory, long baseOffset, int bytes) throws IOException {
         Path file = FileNames.of(directory, baseOffset, FileNames.CHECKSUM);
         if (!disk.exists(file)) {
-            return Optional.empty();
+            return ByteBuffer.allocate(0);
         }
         try (DiskFile opened = disk.openReadOnly(file, false)) {
-            return decode(opened.readUpTo(BYTES, 0));
+            return opened.readUpTo(bytes, 0);
         }
     }
 
@@ -89,7 +94,7 @@ public record SegmentChecksum(HeaderDigest digest, Aborts aborts) {
         }
     }
 
-    static int crc(ByteBuffer bytes) {
+    public static int crc(ByteBuffer bytes) {
         CRC32C crc = new CRC32C();
         crc.update(bytes);
         return (int) crc.getValue();

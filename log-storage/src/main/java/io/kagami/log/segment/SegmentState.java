@@ -2,7 +2,6 @@ package io.kagami.log.segment;
 
 import io.kagami.log.core.HeaderDigest;
 import io.kagami.log.disk.Disk;
-import io.kagami.log.disk.DiskFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -65,12 +64,7 @@ public record SegmentState(
 
     /** The state of a sealed segment; empty unless its checksum file has one. */
     static Optional<SegmentState> read(Disk disk, Path directory, long baseOffset) throws IOException {
-        Path file = FileNames.of(directory, baseOffset, FileNames.CHECKSUM);
-        if (!disk.exists(file)) {
-            return Optional.empty();
-        }
-        try (DiskFile opened = disk.openReadOnly(file, false)) {
-            return decode(opened.readUpTo(BYTES, 0)).filter(state -> state.baseOffset == baseOffset);
-        }
+        return decode(SegmentChecksum.readFile(disk, directory, baseOffset, BYTES))
+                .filter(state -> state.baseOffset == baseOffset);
     }
 }
