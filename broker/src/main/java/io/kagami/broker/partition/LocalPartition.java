@@ -907,12 +907,8 @@ final class LocalPartition implements Replica {
 
     @Override
     public boolean delaysElection() {
-        return isLoading() && role.image().leader() == PartitionImage.NO_LEADER;
-    }
-
-    boolean isLoading() {
         PartitionLog current = log;
-        return current != null && current.isLoading();
+        return current != null && current.isLoading() && role.image().leader() == PartitionImage.NO_LEADER;
     }
 
     /** Whether it has got another leader epoch since it went offline. */
@@ -923,12 +919,9 @@ final class LocalPartition implements Replica {
     /** The log as it is now in its directory: it failed on another thread, or was opened again. */
     void reopen(PartitionLog found, LogOptions options) {
         assert loop.inLoop();
-        if (deleted) {
-            return;
-        }
-        if (!offline) {
-            log.fault().ifPresent(this::takeOffline);
-        } else if (found != null && !found.offline()) {
+        if (deleted || !offline || found == null || found.offline()) {
+            noteFault(Optional.ofNullable(found));
+        } else {
             found.reconfigure(options);
             log = found;
             role.replaced(found.view());
@@ -944,8 +937,19 @@ final class LocalPartition implements Replica {
                     found.view().startOffset(),
                     found.view().endOffset());
             wakeAll();
-        } else if (found != null) {
-            log = found; // still offline, perhaps for another reason
+        }
+    }
+
+    /** @param failed the directory's log of this name, if that is offline, perhaps for another reason than before */
+    void noteFault(Optional<PartitionLog> failed) {
+        assert loop.inLoop();
+        if (deleted) {
+            return;
+        }
+        if (offline) {
+            failed.ifPresent(found -> log = found);
+        } else {
+            log.fault().ifPresent(this::takeOffline);
         }
     }
 

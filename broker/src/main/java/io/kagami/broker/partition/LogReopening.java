@@ -125,8 +125,10 @@ public final class LogReopening {
                 unaudited.put(each, true);
             } else if (returns && !each.beginsAnew() && !isMirrored(each)) {
                 back.put(each, lost);
-            } else if (returns || each.outOfStep(found)) {
+            } else if (returns) {
                 queueReopen(each, lost);
+            } else if (each.outOfStep(found)) {
+                queue(each, () -> noteFault(each));
             }
         }
         if (!unaudited.isEmpty() && auditing.compareAndSet(false, true)) {
@@ -181,17 +183,25 @@ public final class LogReopening {
     }
 
     private void queueReopen(LocalPartition partition, boolean lost) {
+        queue(partition, () -> reopen(partition, lost));
+    }
+
+    private static void queue(LocalPartition partition, Runnable task) {
         try {
-            partition.owner().execute(() -> reopen(partition, lost));
+            partition.owner().execute(task);
         } catch (RejectedExecutionException e) {
             LOG.debug("no look at {}: {}", partition, e.getMessage());
         }
     }
 
+    /** A log that has opened meanwhile waits for the next round, which tells the cluster first. */
+    private void noteFault(LocalPartition partition) {
+        partition.noteFault(directory.get(partition.logName()).filter(PartitionLog::offline));
+    }
+
     private void reopen(LocalPartition partition, boolean lost) {
         LogName name = partition.logName();
-        if (byName.get(name) != partition
-                || (partition.isLoading() && !image.get().brokers().singleNode() && !mayReturn(partition))) {
+        if (byName.get(name) != partition) {
             return;
         }
         TopicImage topic = image.get().topics().get(partition.topic());

@@ -475,6 +475,32 @@ class PartitionTableTest {
         assertThat(partition(0).leaderEpoch()).isEqualTo(4);
     }
 
+    @Test
+    void aLogThatOpensBeforeItsFaultIsNotedStillWaitsForANewLeaderEpoch() throws Exception {
+        apply(image.with(topic(ID, null, null, 3)));
+        Path segment = dir.resolve("t-0/00000000000000000000.log");
+        List<LeaderEpochRaised> raised = raisedAfterRestart(mark -> {
+            Files.delete(segment);
+            Files.createDirectory(segment);
+        });
+        raised.clear();
+        logs.heal(Long.MAX_VALUE / 4);
+        CountDownLatch gate = new CountDownLatch(1);
+        partition(0).loop().execute(() -> awaitGate(gate));
+        table.reopening().reconcile();
+        Files.delete(segment);
+        Files.createFile(segment);
+        logs.heal(Long.MAX_VALUE / 2);
+        gate.countDown();
+        loopIsIdle();
+        assertThat(partition(0).mode()).isEqualTo(Mode.OFFLINE);
+
+        table.reopening().reconcile();
+        loopIsIdle();
+        assertThat(partition(0).mode()).isEqualTo(Mode.WRITABLE);
+        assertThat(raised).containsExactly(new LeaderEpochRaised(ID, 0, 4));
+    }
+
     private void loopIsIdle() throws Exception {
         CompletableFuture<Void> reached = new CompletableFuture<>();
         partition(0).loop().execute(() -> reached.complete(null));
