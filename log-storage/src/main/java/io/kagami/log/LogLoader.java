@@ -86,12 +86,6 @@ final class LogLoader implements SegmentLoad.Sink {
      * @param aborted transactions in all transaction indexes; 0 when not known
      */
     record Before(boolean clean, long recoveryPoint, long startOffset, long unbrokenFrom, long aborted) {
-        Before flushedTo(long offset) {
-            return clean
-                    ? this
-                    : new Before(false, Math.max(recoveryPoint, offset), startOffset, unbrokenFrom, aborted);
-        }
-
         /** Whether a gap between two segments is damage. Without the checkpoint, a checksum that has lost its segment still tells. */
         boolean forbidsGap(Disk disk, Path directory, long endOffset, long nextBase) {
             return (unbrokenFrom >= 0 && nextBase > unbrokenFrom)
@@ -233,7 +227,7 @@ final class LogLoader implements SegmentLoad.Sink {
                 closeAll(segments);
             }
         }
-        return resumed.isEmpty() ? null : scan(bases, before.flushedTo(point.offset()), segments, snapshots);
+        return resumed.isEmpty() ? null : scan(bases, before, segments, snapshots);
     }
 
     /** Loads the segments before the last of these base offsets; false if one of them needs the batches before it, or may be missing. */

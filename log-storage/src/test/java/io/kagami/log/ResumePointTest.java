@@ -217,6 +217,19 @@ class ResumePointTest {
         assertThat(bytesReadByACrash(replica)).isLessThan(SEGMENT_BYTES / 2);
     }
 
+    @Test
+    void segmentsThatCompactionReplacesBelowThePointMakeANewOneDue() throws Exception {
+        RepairedLog replica = replica("a", OPTIONS.with(new LogOptions.Compaction(true, 0, 0, Long.MAX_VALUE, 0.0)));
+        appendKeyed(replica, 450);
+        storePoint(replica);
+        assertThat(log(replica).resume().backlog().isEmpty()).isTrue();
+
+        compact(replica);
+        assertThat(log(replica).resume().backlog().sealed()).isTrue();
+        storePoint(replica);
+        assertThat(log(replica).resume().backlog().isEmpty()).isTrue();
+    }
+
     private static void appendKeyed(RepairedLog replica, int batches) {
         for (int i = 0; i < batches; i++) {
             replica.log()

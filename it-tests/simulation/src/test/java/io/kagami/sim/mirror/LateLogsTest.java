@@ -104,6 +104,22 @@ class LateLogsTest extends PartitionScenarios {
         });
     }
 
+    @Test
+    void aNodeWaitsForTheLogsOfItsCoordinators() {
+        simulate(1, 1, () -> {
+            mirrorAndKill();
+            Node node = world.world.node(1);
+            node.data().holdReads(path -> path.contains("/__mirror_state-"));
+            node.start();
+            world.run(15_000);
+            assertThat(node.ready()).isFalse();
+
+            finishLoading();
+            world.await("the node", node::ready);
+            world.awaitEqual();
+        });
+    }
+
     /** After a power failure, any of the three logs can be the longest. */
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3})
