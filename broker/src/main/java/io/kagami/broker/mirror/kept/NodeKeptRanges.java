@@ -44,6 +44,7 @@ public final class NodeKeptRanges implements AutoCloseable {
     private final RangeWriter writer;
     private final KeptUpkeep upkeep;
     private final SalvageLoop salvage;
+    private final ClusterSavedRanges port;
     private final NodeSavedRanges files;
     private final RetainLoop retained;
     private final AtomicBoolean tending = new AtomicBoolean();
@@ -58,7 +59,8 @@ public final class NodeKeptRanges implements AutoCloseable {
         KeptLeader leader = new KeptLeader(node.cluster(), node.partitions(), store, readers);
         this.upkeep = new KeptUpkeep(leader);
         this.salvage = new SalvageLoop(node.partitions(), offloaded);
-        this.files = new NodeSavedRanges(node, logs.newSalvageInventory(), store, writer);
+        this.port = new ClusterSavedRanges(node, store, writer);
+        this.files = new NodeSavedRanges(node, logs.newSalvageInventory(), store, port);
         this.retained = new RetainLoop(node, logs.newRetainedSegments(), writer, this::importSoon);
         node.calls().serve(KeptCalls.class, key -> leader);
         node.calls().serve(SavedRangeCalls.class, key -> files);
@@ -100,7 +102,7 @@ public final class NodeKeptRanges implements AutoCloseable {
     }
 
     public SavedRanges port() {
-        return new ClusterSavedRanges(node, store, writer);
+        return port;
     }
 
     private boolean hasRanges() {

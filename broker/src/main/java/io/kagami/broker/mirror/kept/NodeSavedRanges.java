@@ -45,9 +45,9 @@ final class NodeSavedRanges implements SavedRangeCalls, AutoCloseable {
     private final KeptStore store;
     private final ExecutorService thread = Platform.current().newPool("saved-ranges", 1);
 
-    NodeSavedRanges(ShardContext node, SalvageInventory files, KeptStore store, RangeWriter writer) {
+    NodeSavedRanges(ShardContext node, SalvageInventory files, KeptStore store, ClusterSavedRanges cluster) {
         this.nodeId = node.cluster().nodeId();
-        this.cluster = new ClusterSavedRanges(node, store, writer);
+        this.cluster = cluster;
         this.files = files;
         this.store = store;
     }
