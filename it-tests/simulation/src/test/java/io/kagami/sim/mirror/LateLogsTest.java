@@ -104,19 +104,23 @@ class LateLogsTest extends PartitionScenarios {
         });
     }
 
-    @Test
-    void aNodeWaitsForTheLogsOfItsCoordinators() {
-        simulate(1, 1, () -> {
-            mirrorAndKill();
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void aNodeIsNotReadyWithoutTheOffsetsOfItsGroups(int count) {
+        simulate(1, count, () -> {
+            Stops.mirrored(world);
+            world.applications.commit("local", "t0", 0, 1);
+            world.run(WATERMARK_CHECKPOINT_MS);
             Node node = world.world.node(1);
-            node.data().holdReads(path -> path.contains("/__mirror_state-"));
+            node.kill();
+            node.data().holdReads(path -> path.contains("/__consumer_offsets-"));
             node.start();
             world.run(15_000);
             assertThat(node.ready()).isFalse();
 
             finishLoading();
             world.await("the node", node::ready);
-            world.awaitEqual();
+            assertThat(world.committed("local", "t0", 0)).isEqualTo(1);
         });
     }
 
