@@ -1,6 +1,7 @@
 package io.kagami.mirror.config;
 
 import io.kagami.mirror.core.ByteRate;
+import io.kagami.mirror.core.CutEntries;
 import io.kagami.mirror.core.RetryPolicy;
 import io.kagami.protocol.client.AdvertisedHosts;
 
@@ -31,7 +32,6 @@ public record EngineOptions(
         boolean extraConnections,
         long bufferBytes,
         long cutBytes) {
-    private static final int CUT_ENTRY_BYTES = 330;
     private static final long FRESH_INTERVAL_MS = 5_000;
 
     public static final EngineOptions DEFAULT = new EngineOptions(
@@ -69,7 +69,7 @@ public record EngineOptions(
 
     /** The size that one cut may have. A waiting transaction takes an entry for each of its partitions, and about twenty offsets take one. */
     public long cutEntriesMax() {
-        return cutBytes / CUT_ENTRY_BYTES;
+        return CutEntries.ofBytes(cutBytes);
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.kagami.mirror.cut.coordinator.core;
 
+import io.kagami.mirror.core.CutEntries;
 import java.util.Collection;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -98,7 +99,7 @@ final class Barrier {
 
     /** The {@link Entries} of the plain commits. */
     long size() {
-        return Entries.ofBytes(plainCommits.bytes());
+        return CutEntries.ofBytes(plainCommits.bytes());
     }
 
     /** Gives up the plain commits. */

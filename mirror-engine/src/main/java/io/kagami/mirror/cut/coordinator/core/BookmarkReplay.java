@@ -1,5 +1,6 @@
 package io.kagami.mirror.cut.coordinator.core;
 
+import io.kagami.mirror.core.CutEntries;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.packed.Codec;
 import io.kagami.mirror.core.packed.GroupPartition;
@@ -59,7 +60,7 @@ public final class BookmarkReplay {
     /** One record of the transaction log. */
     public void replay(StateRecord state) {
         if (state.step() == Step.PREPARE_COMMIT && incomplete.add(state.transactionalId())) {
-            size += Entries.of(state.transactionalId());
+            size += CutEntries.of(state.transactionalId());
         }
         onState(state);
     }
@@ -101,7 +102,7 @@ public final class BookmarkReplay {
 
     /** The {@link Entries} of the replay. */
     public long size() {
-        return size + Entries.ofBytes(committed.bytes());
+        return size + CutEntries.ofBytes(committed.bytes());
     }
 
     /** Adds the known offsets of a group that has just been fetched. */
@@ -130,7 +131,7 @@ public final class BookmarkReplay {
     /** Any other record of a transactional ID completes or withdraws its PrepareCommit. */
     void onState(StateRecord state) {
         if (state.step() != Step.PREPARE_COMMIT && incomplete.remove(state.transactionalId())) {
-            size -= Entries.of(state.transactionalId());
+            size -= CutEntries.of(state.transactionalId());
         }
     }
 

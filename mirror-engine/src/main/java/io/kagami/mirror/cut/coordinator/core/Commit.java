@@ -1,5 +1,6 @@
 package io.kagami.mirror.cut.coordinator.core;
 
+import io.kagami.mirror.core.CutEntries;
 import io.kagami.mirror.ports.InternalRecords.StateRecord;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,7 +42,7 @@ final class Commit {
 
     /** See {@link Entries}. */
     long size() {
-        return Entries.of(prepare.transactionalId()) + prepare.partitions().size();
+        return CutEntries.of(prepare.transactionalId()) + prepare.partitions().size();
     }
 
     int statePartition() {

@@ -1,5 +1,6 @@
 package io.kagami.mirror.cut.coordinator.core;
 
+import io.kagami.mirror.core.CutEntries;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.cut.core.Piece;
 import io.kagami.mirror.ports.InternalRecords;
@@ -67,7 +68,7 @@ final class Commits {
             if (prepared != null) {
                 prepared.onComplete(offset);
             } else {
-                quietSize += quietOffsets.put(id, offset + 1) == null ? Entries.of(id) : 0;
+                quietSize += quietOffsets.put(id, offset + 1) == null ? CutEntries.of(id) : 0;
             }
             return true;
         }

@@ -1,5 +1,6 @@
 package io.kagami.mirror.cut.coordinator.core;
 
+import io.kagami.mirror.core.CutEntries;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.packed.Codec;
 import io.kagami.mirror.core.packed.GroupPartition;
@@ -35,7 +36,7 @@ final class CutOffsets {
 
         /** See {@link Entries}. */
         long size() {
-            return Entries.of(key.group()) + (value == null ? 0 : Entries.of(value.metadata()) - 1);
+            return CutEntries.of(key.group()) + (value == null ? 0 : CutEntries.of(value.metadata()) - 1);
         }
     }
 
@@ -170,7 +171,7 @@ final class CutOffsets {
     }
 
     private void onVisible(String group) {
-        size += fetched.add(group) ? Entries.of(group) : 0;
+        size += fetched.add(group) ? CutEntries.of(group) : 0;
         unfetched.remove(group);
         access.onChecked(group, true);
         access.forget(group);
@@ -330,6 +331,6 @@ final class CutOffsets {
      */
     long size() {
         long bytes = rows.bytes() + 2 * rows.metadataCharacters() + plain.bytes() + changed.bytes();
-        return size + Entries.ofBytes(bytes) + transactional.size() + pending.size() + access.size();
+        return size + CutEntries.ofBytes(bytes) + transactional.size() + pending.size() + access.size();
     }
 }

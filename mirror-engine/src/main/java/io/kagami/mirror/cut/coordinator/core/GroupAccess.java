@@ -1,5 +1,6 @@
 package io.kagami.mirror.cut.coordinator.core;
 
+import io.kagami.mirror.core.CutEntries;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
@@ -24,7 +25,7 @@ final class GroupAccess {
 
     private void set(String group, State state) {
         State before = state == null ? states.remove(group) : states.put(group, state);
-        size += Entries.of(group) * ((state == null ? 0 : 1) - (before == null ? 0 : 1));
+        size += CutEntries.of(group) * ((state == null ? 0 : 1) - (before == null ? 0 : 1));
     }
 
     /** Returns false if the group is hidden. */
