@@ -145,7 +145,9 @@ public final class OffsetMap {
 
     private void grow() {
         long[] old = slots;
-        slots = new long[(int) Math.min(slotsMax, old.length / FIELDS * 2L) * FIELDS];
+        int doubled = old.length / FIELDS * 2;
+        // The last step starts from at most half of the bound, because both arrays exist meanwhile.
+        slots = new long[(doubled > slotsMax / 2 ? slotsMax : doubled) * FIELDS];
         for (int at = 0; at < old.length; at += FIELDS) {
             if (old[at + 2] != 0) {
                 int to = find(old[at], old[at + 1]);
