@@ -251,7 +251,9 @@ class LayeringTest {
                 .resideOutsideOfPackage("io.kagami.broker..core..")
                 .should()
                 .dependOnClassesThat(resideInAnyPackage("org.apache.kafka..")
-                        .and(describe("is no topic id", c -> !c.getFullName().equals("org.apache.kafka.common.Uuid"))))
+                        .and(describe(
+                                "is no topic id or varint codec",
+                                c -> !Set.of("Uuid", "ByteUtils").contains(c.getSimpleName()))))
                 .check(MAIN);
     }
 
@@ -651,10 +653,13 @@ class LayeringTest {
     /** Limits that divide the heap independently do not add up. */
     @Test
     void onlyTheHeapPlanReadsTheSizeOfTheHeap() {
-        Predicate<String> readsSize = matching(".*\\.(Runtime\\.(max|total)Memory|MemoryUsage\\.getMax)\\(\\)");
+        Predicate<String> readsSize =
+                matching(".*\\.(Runtime\\.(max|total)Memory|MemoryUsage\\.getMax|Platform\\.heapBytes)\\(\\)");
         noClasses()
                 .that()
                 .doNotHaveSimpleName("HeapPlan")
+                .and()
+                .doNotHaveSimpleName("SystemPlatform")
                 .should()
                 .accessTargetWhere(describe(
                         "is the size of the heap",

@@ -43,6 +43,9 @@ public interface Platform {
 
     int processors();
 
+    /** The most heap that the process can have. */
+    long heapBytes();
+
     Path path(String path);
 
     /** Daemon threads with one unbounded queue. They start on demand and end when they are idle. */

@@ -77,6 +77,11 @@ public final class SystemPlatform implements Platform {
     }
 
     @Override
+    public long heapBytes() {
+        return Runtime.getRuntime().maxMemory();
+    }
+
+    @Override
     public Path path(String path) {
         return Path.of(path);
     }

@@ -144,6 +144,11 @@ public abstract class SimProcess implements Platform {
     }
 
     @Override
+    public long heapBytes() {
+        return Runtime.getRuntime().maxMemory();
+    }
+
+    @Override
     public final ExecutorService newPool(String pool, int threads) {
         return new SimExecutor(this, pool, threads);
     }

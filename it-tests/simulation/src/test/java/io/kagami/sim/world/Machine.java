@@ -40,6 +40,7 @@ public final class Machine {
     private Runnable crash;
     private int powerLosses;
     private long diskCalls;
+    private long heapBytes = Runtime.getRuntime().maxMemory();
 
     Machine(Scheduler scheduler, Network network, String name, InetAddress address, List<String> mountPoints) {
         this.scheduler = scheduler;
@@ -52,6 +53,15 @@ public final class Machine {
 
     public InetAddress address() {
         return address;
+    }
+
+    long heapBytes() {
+        return heapBytes;
+    }
+
+    /** Sets the heap that the next processes plan with. Nothing enforces it. */
+    public void setHeapBytes(long bytes) {
+        heapBytes = bytes;
     }
 
     public Drive drive(String mountPoint) {

@@ -25,6 +25,7 @@ public final class MachineProcess extends SimProcess implements Host {
     private final Machine machine;
     private final Network network;
     private final SimFileSystem files;
+    private final long heapBytes;
     private final CompletableFuture<Void> exited = new CompletableFuture<>();
 
     MachineProcess(Scheduler scheduler, String name, Machine machine, Network network) {
@@ -32,6 +33,7 @@ public final class MachineProcess extends SimProcess implements Host {
         this.machine = machine;
         this.network = network;
         this.files = machine.mount(this);
+        this.heapBytes = machine.heapBytes();
     }
 
     public Machine machine() {
@@ -69,6 +71,11 @@ public final class MachineProcess extends SimProcess implements Host {
     @Override
     public InstantSource wallClock() {
         return () -> Instant.ofEpochMilli(machine.wallMs());
+    }
+
+    @Override
+    public long heapBytes() {
+        return heapBytes;
     }
 
     @Override

@@ -109,9 +109,9 @@ final class Blocks {
 
         private void readLongLengths() {
             Fields in = new Fields(entries, start, entries.length);
-            shared = (int) in.unsigned();
-            int suffixBytes = (int) in.unsigned();
-            int valueBytes = (int) in.unsigned();
+            shared = in.unsigned();
+            int suffixBytes = in.unsigned();
+            int valueBytes = in.unsigned();
             suffix = in.position();
             value = suffix + suffixBytes;
             end = value + valueBytes;

@@ -1,7 +1,9 @@
 package io.kagami.mirror.core.packed;
 
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import org.apache.kafka.common.utils.internals.ByteUtils;
 
 /** Writes or reads the fields of a packed key or value. The format is never stored or sent. Not thread-safe. */
 public final class Fields {
@@ -31,33 +33,40 @@ public final class Fields {
 
     /** A number near zero takes one byte. No encoding is the prefix of another. */
     public Fields number(long value) {
-        return unsigned((value << 1) ^ (value >> 63));
-    }
-
-    public long number() {
-        long zigzag = unsigned();
-        return (zigzag >>> 1) ^ -(zigzag & 1);
-    }
-
-    Fields unsigned(long value) {
-        room(NUMBER_BYTES_MAX);
-        long rest = value;
-        for (; (rest & ~0x7FL) != 0; rest >>>= 7) {
-            bytes[position++] = (byte) (rest | 0x80);
-        }
-        bytes[position++] = (byte) rest;
+        ByteBuffer out = writable();
+        ByteUtils.writeVarlong(value, out);
+        position = out.position();
         return this;
     }
 
-    long unsigned() {
-        long value = 0;
-        for (int shift = 0; ; shift += 7) {
-            byte next = bytes[position++];
-            value |= (long) (next & 0x7F) << shift;
-            if (next >= 0) {
-                return value;
-            }
-        }
+    public long number() {
+        ByteBuffer in = readable();
+        long value = ByteUtils.readVarlong(in);
+        position = in.position();
+        return value;
+    }
+
+    Fields unsigned(int value) {
+        ByteBuffer out = writable();
+        ByteUtils.writeUnsignedVarint(value, out);
+        position = out.position();
+        return this;
+    }
+
+    int unsigned() {
+        ByteBuffer in = readable();
+        int value = ByteUtils.readUnsignedVarint(in);
+        position = in.position();
+        return value;
+    }
+
+    private ByteBuffer writable() {
+        room(NUMBER_BYTES_MAX);
+        return ByteBuffer.wrap(bytes, position, NUMBER_BYTES_MAX);
+    }
+
+    private ByteBuffer readable() {
+        return ByteBuffer.wrap(bytes, position, end - position);
     }
 
     /** Keys sort by a number that is written like this, and negative ones come last. The leading ones of the first byte count the further bytes. */
@@ -95,7 +104,7 @@ public final class Fields {
     }
 
     public String text() {
-        int size = (int) unsigned();
+        int size = unsigned();
         position += size;
         return size == 0 ? "" : new String(bytes, position - size, size, StandardCharsets.UTF_8);
     }
