@@ -208,7 +208,7 @@ public final class Broker implements AutoCloseable {
                         new ControllerLink(
                                 config.cluster(), metadataLost, network, id -> clusterId = id, health::notReady),
                         diskWatch.watch(),
-                        options.heap().replicasMax()));
+                        options.heap().heapUnits()));
         security.certificates().joined(cluster);
         HungDisks hungDisks = HungDisks.ofCluster(diskWatch, cluster, network.channel());
         network.recoveredAt(cluster.image().incidents().recoveryIndex());
@@ -233,8 +233,9 @@ public final class Broker implements AutoCloseable {
                         config.metadataDir(),
                         live::minFreeBytes,
                         diskWatch::awakeMs));
-        FileDisk fileDisk =
-                FileDisk.limitedTo(server.logFilesMax(), options.heap().segmentsMax(), disks::space);
+        FileDisk fileDisk = FileDisk.limitedTo(server.logFilesMax(), disks::space);
+        cluster.listen((before, after) -> fileDisk.fitSegments(
+                options.heap().segmentsMax(after.topicIndex().heapOn(config.nodeId()))));
         server.reserveFiles(fileDisk::reservedFiles);
         LogDirectories logs = started.add(
                 "logs",

@@ -52,13 +52,10 @@ final class CreatePartitionsHandler {
             }
         }
         long added = 0;
-        long addedHere = 0;
         for (CreatePartitionsTopic topic : body.topics()) {
             TopicImage here = image.topics().get(topic.name());
             if (here != null && !duplicates.contains(topic.name())) {
-                long more = Math.max(0, (long) topic.count() - here.partitions());
-                added += more;
-                addedHere += PartitionRoom.share(image, cluster.nodeId(), more, placement(topic, here));
+                added += Math.max(0, (long) topic.count() - here.partitions());
             }
         }
         CreatePartitionsResponseData answer = new CreatePartitionsResponseData();
@@ -66,16 +63,17 @@ final class CreatePartitionsHandler {
             body.topics().forEach(topic -> answer.results().add(result(topic.name(), tooMany())));
             return CompletableFuture.completedFuture(answer);
         }
-        Refusal noRoom = PartitionRoom.forClient(image, cluster.nodeId(), addedHere, cluster.replicasMax())
-                .orElse(null);
-        duplicates.forEach(
-                name -> answer.results().add(result(name, refusal(Errors.INVALID_REQUEST, "Duplicate topic name."))));
+        PartitionRoom.Forecast room = cluster.forecastRoom();
+        duplicates.forEach(name ->
+                answer.results().add(result(name, refusal(Errors.INVALID_REQUEST, "Duplicate topic name."))));
         List<CompletableFuture<CreatePartitionsTopicResult>> results = new ArrayList<>();
         for (CreatePartitionsTopic topic : body.topics()) {
             if (!duplicates.contains(topic.name())) {
                 TopicImage here = image.topics().get(topic.name());
-                Refusal wrong = refusal(topic, here);
-                results.add(create(topic, here, wrong == null ? noRoom : wrong, body.validateOnly())
+                Refusal refused = Optional.ofNullable(refusal(topic, here))
+                        .or(() -> room.check(topic.count() - here.partitions(), placement(topic, here)))
+                        .orElse(null);
+                results.add(create(topic, here, refused, body.validateOnly())
                         .thenApply(refusal -> result(topic.name(), refusal))
                         .toCompletableFuture());
             }

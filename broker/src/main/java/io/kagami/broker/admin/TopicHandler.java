@@ -68,22 +68,16 @@ final class TopicHandler {
         CreateTopicsResponseData answer = new CreateTopicsResponseData();
         Set<String> duplicates = new HashSet<>();
         Set<String> seen = new HashSet<>();
-        ClusterImage image = cluster.image();
         long partitions = 0;
-        long added = 0;
         for (CreatableTopic topic : body.topics()) {
             if (!seen.add(topic.name())) {
                 duplicates.add(topic.name());
             }
         }
         for (CreatableTopic topic : body.topics()) {
-            int count = duplicates.contains(topic.name()) ? 0 : Math.max(0, partitions(topic));
-            partitions += count;
-            added += image.topics().containsKey(topic.name())
-                    ? 0
-                    : PartitionRoom.share(image, cluster.nodeId(), count, placement(topic));
+            partitions += duplicates.contains(topic.name()) ? 0 : Math.max(0, partitions(topic));
         }
-        Optional<Refusal> noRoom = PartitionRoom.forClient(image, cluster.nodeId(), added, cluster.replicasMax());
+        PartitionRoom.Forecast room = cluster.forecastRoom();
 
         List<CompletableFuture<CreatableTopicResult>> results = new ArrayList<>();
         for (CreatableTopic topic : body.topics()) {
@@ -96,7 +90,7 @@ final class TopicHandler {
                                     topic.name(),
                                     Errors.POLICY_VIOLATION,
                                     "Excessively large number of partitions per request."))
-                            : create(topic, noRoom, body.validateOnly()));
+                            : create(topic, room, body.validateOnly()));
         }
         return Tasks.all(results).thenApply(all -> {
             all.forEach(answer.topics()::add);
@@ -107,7 +101,7 @@ final class TopicHandler {
     }
 
     private CompletableFuture<CreatableTopicResult> create(
-            CreatableTopic topic, Optional<Refusal> noRoom, boolean validateOnly) {
+            CreatableTopic topic, PartitionRoom.Forecast room, boolean validateOnly) {
         String name = topic.name();
         Map<String, String> configs =
                 new HashMap<>(coordinators(name).map(CoordinatorTopic::configs).orElse(Map.of()));
@@ -118,7 +112,9 @@ final class TopicHandler {
                 .or(() -> founding(topic))
                 .or(() -> OwnTopics.refusal(name, configs))
                 .or(() -> topic.assignments().isEmpty() ? rules().checkFactor(factor(topic)) : Optional.empty())
-                .or(() -> noRoom);
+                .or(() -> OwnTopics.holdsState(name)
+                        ? Optional.empty()
+                        : room.check(partitions(topic), placement(topic)));
         if (refusal.isPresent()) {
             return CompletableFuture.completedFuture(failed(name, refusal.get()));
         }

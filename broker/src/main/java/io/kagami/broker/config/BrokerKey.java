@@ -446,7 +446,7 @@ public enum BrokerKey {
             "134217728",
             longs(1 << 20),
             Update.DYNAMIC,
-            "Memory for the offset maps of all cleaner threads, at 24 bytes per key. Allocated only during compaction. If unset, at most an eighth of the heap."),
+            "Memory for the offset maps of all cleaner threads, at 24 bytes per key. Allocated only during compaction, which can take half as much again. If unset, at most a sixteenth of the heap."),
     CLEANER_MAP_LOAD(
             "log.cleaner.io.buffer.load.factor",
             "0.9",

@@ -21,8 +21,11 @@ public interface Cluster extends AutoCloseable {
 
     int nodeId();
 
-    /** The most replicas that this node takes. */
-    int replicasMax();
+    /** This node's heap in {@link io.kagami.broker.node.HeapPlan#UNIT_BYTES}. */
+    int heapUnits();
+
+    /** Tells in advance which new partitions the brokers have heap for. */
+    PartitionRoom.Forecast forecastRoom();
 
     /**
      * As {@link #listen}, but called first: {@link #image} shows a change only when this has returned. So nobody is told of a topic

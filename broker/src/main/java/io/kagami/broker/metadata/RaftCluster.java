@@ -82,17 +82,17 @@ public final class RaftCluster implements Cluster {
             QuorumLink link,
             long session,
             Consumer<Throwable> fatal,
-            int replicasMax) {
+            int heapUnits) {
         this.directory = directory;
         this.nodeId = nodeId;
         this.directoryId = directoryId;
         this.link = link;
-        this.room = new PartitionRoom(nodeId, replicasMax);
         this.fatal = fatal;
         this.proposals = new Proposals(session);
         this.loop = new MetadataLoop(this::fail);
         this.machine = new ClusterMachine(proposals, loop);
-        this.settings = new SettingsRoom(machine::state, replicasMax);
+        this.room = new PartitionRoom(machine::state, nodeId, heapUnits);
+        this.settings = new SettingsRoom(machine::state, heapUnits);
     }
 
     /** As the other, ending the process when the metadata log fails. */
@@ -134,7 +134,7 @@ public final class RaftCluster implements Cluster {
                 fatal,
                 link,
                 new DiskWatch(List.of(), Platform::nanoTime),
-                HeapPlan.ofThisProcess(HeapPlan.AUTOMATIC, HeapPlan.AUTOMATIC).replicasMax());
+                HeapPlan.ofThisProcess(HeapPlan.AUTOMATIC, HeapPlan.AUTOMATIC).heapUnits());
     }
 
     /** As above. The watch sees each access to the metadata log. */
@@ -146,13 +146,13 @@ public final class RaftCluster implements Cluster {
             Consumer<Throwable> fatal,
             QuorumLink link,
             DiskWatch watch,
-            int replicasMax) {
+            int heapUnits) {
         if (clusterIdOrNull != null && !CLUSTER_ID.matcher(clusterIdOrNull).matches()) {
             throw new StoreFault("Invalid cluster.id '" + clusterIdOrNull + "': it must match " + CLUSTER_ID + ".");
         }
         for (int attempt = 1; ; attempt++) {
             try {
-                return open(directory, nodeId, clusterIdOrNull, clock, fatal, link, watch, replicasMax);
+                return open(directory, nodeId, clusterIdOrNull, clock, fatal, link, watch, heapUnits);
             } catch (StoreDamaged | IdentityFile.Corrupt e) {
                 if (attempt == START_ATTEMPTS_MAX || link.equals(QuorumLink.OFFLINE) || !repair(directory)) {
                     throw e;
@@ -200,7 +200,7 @@ public final class RaftCluster implements Cluster {
             Consumer<Throwable> fatal,
             QuorumLink link,
             DiskWatch watch,
-            int replicasMax) {
+            int heapUnits) {
         FileRaftStore store = FileRaftStore.open(directory);
         Identity identity;
         try {
@@ -216,7 +216,7 @@ public final class RaftCluster implements Cluster {
                 link,
                 clock.millis() << 20 ^ Platform.current().randomUuid().getLeastSignificantBits(),
                 fatal,
-                replicasMax);
+                heapUnits);
         try {
             cluster.join(WatchedStore.of(store, directory, watch), identity, clusterIdOrNull);
             if (!cluster.startOutcome.complete(null)) {
@@ -347,8 +347,13 @@ public final class RaftCluster implements Cluster {
     }
 
     @Override
-    public int replicasMax() {
-        return room.replicasMax();
+    public int heapUnits() {
+        return room.heapUnits();
+    }
+
+    @Override
+    public PartitionRoom.Forecast forecastRoom() {
+        return room.forecast();
     }
 
     @Override
@@ -379,7 +384,6 @@ public final class RaftCluster implements Cluster {
             Placement placement) {
         Uuid chosen = id.equals(Uuid.ZERO_UUID) ? Platform.current().randomUuid() : id;
         return proposePartitions(
-                name,
                 leaderEpochs.size(),
                 placement,
                 replicas -> new TopicCreated(name, chosen, leaderEpochs, configs, mirror, sourceTopicId, replicas));
@@ -390,7 +394,6 @@ public final class RaftCluster implements Cluster {
             String name, int partitions, Map<String, String> configs, Placement placement) {
         List<Integer> epochs = Collections.nCopies(partitions, 0);
         return proposePartitions(
-                name,
                 partitions,
                 placement,
                 replicas -> new TopicCreated(
@@ -446,17 +449,13 @@ public final class RaftCluster implements Cluster {
 
     private CompletionStage<ClusterImage> growTopic(
             Uuid id, List<Integer> epochs, boolean byMirror, Placement placement) {
-        Optional<TopicImage> topic = machine.state().topic(id);
-        int first = topic.map(TopicImage::partitions).orElse(0);
+        int first = machine.state().topic(id).map(TopicImage::partitions).orElse(0);
         return proposePartitions(
-                topic.map(TopicImage::name).orElse(""),
-                epochs.size(),
-                placement,
-                replicas -> new TopicGrown(id, first, epochs, byMirror, replicas));
+                epochs.size(), placement, replicas -> new TopicGrown(id, first, epochs, byMirror, replicas));
     }
 
     private CompletionStage<ClusterImage> proposePartitions(
-            String topic, int added, Placement placement, Function<List<List<Integer>>, ClusterRecord> record) {
+            int added, Placement placement, Function<List<List<Integer>>, ClusterRecord> record) {
         ClusterState image = machine.state();
         Optional<Refusal> unplaced = placement.check(image.brokers());
         if (unplaced.isPresent()) {
@@ -464,12 +463,7 @@ public final class RaftCluster implements Cluster {
         }
         List<List<Integer>> replicas = placement.choose(
                 image.brokers(), added, Platform.current().newRandom().nextInt());
-        // A full broker still needs its coordinators.
-        Map<Integer, Long> demand = OwnTopics.holdsState(topic) ? Map.of() : room.demand(added, replicas);
-        return room.reserve(this::image, demand)
-                .map(RaftCluster::refused)
-                .orElseGet(
-                        () -> propose(record.apply(replicas)).whenComplete((result, failure) -> room.release(demand)));
+        return propose(record.apply(replicas));
     }
 
     private static CompletionStage<ClusterImage> refused(Refusal refusal) {
@@ -506,6 +500,7 @@ public final class RaftCluster implements Cluster {
         // An offline tool imports existing state or restores a login, and its heap is not that of the node.
         return link.equals(QuorumLink.OFFLINE)
                 ? proposals.propose(raft::propose, record, answer)
-                : settings.admit(record, () -> proposals.propose(raft::propose, record, answer));
+                : room.admit(
+                        record, () -> settings.admit(record, () -> proposals.propose(raft::propose, record, answer)));
     }
 }

@@ -17,14 +17,14 @@ import org.apache.kafka.common.protocol.Errors;
  */
 final class SettingsRoom {
     private final Supplier<ClusterState> state;
-    private final int replicasMax;
+    private final int heapUnits;
     /** The growth of this node's open proposals. Until their outcomes arrive, some of it may also be in the state. */
     private long proposedBytes;
 
-    /** @param replicasMax of this node; it is the unit in which nodes report their heaps */
-    SettingsRoom(Supplier<ClusterState> state, int replicasMax) {
+    /** @param heapUnits of this node */
+    SettingsRoom(Supplier<ClusterState> state, int heapUnits) {
         this.state = state;
-        this.replicasMax = replicasMax;
+        this.heapUnits = heapUnits;
     }
 
     /** Starts the proposal of the record, or fails with {@link Refused}. */
@@ -55,11 +55,11 @@ final class SettingsRoom {
     }
 
     private long smallestHeapBytes() {
-        return HeapPlan.HEAP_BYTES_PER_REPLICA
+        return HeapPlan.UNIT_BYTES
                 * state.get().brokers().all().stream()
-                        .mapToInt(BrokerImage::replicasMax)
+                        .mapToInt(BrokerImage::heapUnits)
                         .filter(reported -> reported > 0)
-                        .reduce(replicasMax, Math::min);
+                        .reduce(heapUnits, Math::min);
     }
 
     private synchronized boolean reserve(long growth, long limit) {

@@ -67,7 +67,7 @@ public final class BrokerOptions {
 
     public CleanerLoop.Settings cleanerSettings(BrokerConfig.Cleaning wanted) {
         HeapPlan heap = heap(wanted);
-        long mapBytes = heap.bytes(HeapPlan.Part.CLEANER) / wanted.threads();
+        long mapBytes = heap.cleanerMapBytes() / wanted.threads();
         Compactor.Limits limits =
                 new Compactor.Limits(mapBytes, wanted.mapLoadFactor(), wanted.bufferBytes(), heap.inflatedBytesMax());
         return new CleanerLoop.Settings(wanted.threads(), wanted.bytesPerSecond(), wanted.backoffMs(), limits);

@@ -3,8 +3,6 @@ package io.kagami.broker.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.kagami.broker.metadata.PartitionRoom;
-import io.kagami.broker.metadata.Placement;
 import io.kagami.broker.metadata.RaftCluster;
 import io.kagami.broker.metadata.core.PartitionImage;
 import io.kagami.broker.metadata.core.Registration;
@@ -296,14 +294,6 @@ class ReplicaApisTest {
         assertThat(partitions()).extracting(PartitionImage::replicas).isEqualTo(assignment("2:1 3:1 3:2"));
         assertThat(grow(4, null)).isEqualTo(Errors.NONE);
         assertThat(partitions().get(3).replicas()).hasSize(2);
-    }
-
-    @Test
-    void onlyThisBrokersShareOfNewReplicasNeedsItsFiles() {
-        assertThat(PartitionRoom.share(cluster.image(), 1, 10, Placement.automatic(2)))
-                .isEqualTo(7);
-        assertThat(PartitionRoom.share(cluster.image(), 1, 3, Placement.manual(assignment("1:2 2:3 3:1"))))
-                .isEqualTo(2);
     }
 
     private Errors reassign(List<Integer> target, boolean factorMayChange) {

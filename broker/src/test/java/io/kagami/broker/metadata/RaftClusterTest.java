@@ -11,9 +11,6 @@ import io.kagami.broker.metadata.core.MirrorRecord.DesiredSet;
 import io.kagami.broker.metadata.core.MirrorRecord.MirrorCreated;
 import io.kagami.broker.metadata.core.MirrorRecord.MirrorDeleted;
 import io.kagami.broker.metadata.core.MirrorRecord.SourcePinned;
-import io.kagami.broker.metadata.core.Registration;
-import io.kagami.broker.metadata.core.ReplicationChange;
-import io.kagami.broker.metadata.core.TestCluster;
 import io.kagami.broker.metadata.core.TopicRecord;
 import io.kagami.broker.metadata.core.TopicRecord.LeaderEpochRaised;
 import io.kagami.broker.metadata.core.TopicRecord.LeaderEpochsRaised;
@@ -92,39 +89,6 @@ class RaftClusterTest {
     private ClusterImage createTopic(String name, Uuid id, String mirror) {
         return get(cluster.createTopic(
                 name, id, List.of(0, 0), Map.of("retention.ms", "5"), mirror, id, Placement.automatic(1)));
-    }
-
-    @Test
-    void aFullBrokerRefusesAllButInternalTopics() {
-        long epoch = cluster.register(
-                new Registration(1, cluster.directoryId(), true, Map.of(), null, 1, false, Registration.VERSION),
-                -1,
-                0);
-        get(cluster.propose(new ReplicationChange.DirectoriesStamped(1, epoch, Map.of(), 4)));
-        createTopic("a", Uuid.ZERO_UUID, null);
-        createTopic("b", Uuid.ZERO_UUID, null);
-
-        assertThat(refusal(cluster.createTopic("c", 1, Map.of(), Placement.automatic(1))))
-                .isEqualTo(Errors.POLICY_VIOLATION.code());
-        assertThat(get(cluster.createInternalTopic("__consumer_offsets", 3, Map.of(), 1))
-                        .partitions())
-                .isEqualTo(7);
-    }
-
-    @Test
-    void openProposalsCountAgainstTheCapacityOfEveryBroker() {
-        TestCluster nodes = TestCluster.of(2).withTopic("t", 1, 1, 2);
-        nodes.apply(new ReplicationChange.DirectoriesStamped(2, nodes.epoch(2), Map.of(), 4));
-        PartitionRoom room = new PartitionRoom(1, 1_000);
-        Map<Integer, Long> demand = room.demand(2, List.of(List.of(1, 2), List.of(2, 1)));
-
-        assertThat(room.reserve(nodes::state, demand)).isEmpty();
-        assertThat(room.reserve(nodes::state, demand)).isPresent();
-        assertThat(room.reserve(nodes::state, Map.of(1, 100L))).isEmpty();
-        room.release(demand);
-        assertThat(room.reserve(nodes::state, Map.of(2, 3L))).isEmpty();
-        assertThat(PartitionRoom.forClient(nodes.state(), 1, 999, 1_000)).isEmpty();
-        assertThat(PartitionRoom.forClient(nodes.state(), 1, 1_000, 1_000)).isPresent();
     }
 
     /** A request of a client may change so many topics. */

@@ -230,6 +230,9 @@ final class Wording {
             case PUSH_AWAITS_MIRROR -> "reading the source up to where the copy continues";
             case PUSH_RETRYING -> "the copy to the target is retried: " + ofTarget(value.apply("reason"));
             case PUSH_PENDING -> "the target's configs are not set yet: " + ofTarget(value.apply("reason"));
+            case NO_HEAP_FOR_PARTITIONS ->
+                "the move has no heap for so many partitions. Set KAGAMI_HEAP_OPTS=-Xmx" + value.apply("needed")
+                        + "m, or move fewer topics at a time";
             case NO_SPACE, DRAIN_DISK_FULL -> "the disk of --dir is full";
             default -> null;
         };

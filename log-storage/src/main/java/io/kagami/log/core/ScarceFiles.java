@@ -7,9 +7,6 @@ import io.kagami.log.disk.Disk;
  * log can do without. Pure; {@code crowding} is that of {@link Disk#crowding()}.
  */
 public final class ScarceFiles {
-    /** From here on a log gets a file only when its last one takes no more. */
-    private static final double ALMOST_NONE = 0.75;
-
     /** Beyond those that are at least half full: one that is compacted, and one that waits for it. */
     private static final int SPARE_SEGMENTS = 2;
 
@@ -24,7 +21,7 @@ public final class ScarceFiles {
     /** Whether a segment may end because of its age. */
     public static boolean endsByAge(double crowding, int segments, long logBytes, int segmentBytes) {
         long needed = 1 + 2 * logBytes / segmentBytes;
-        return crowding < Disk.CROWDED || (crowding < ALMOST_NONE && segments < needed + SPARE_SEGMENTS);
+        return crowding < Disk.CROWDED || (crowding < Disk.ALMOST_NONE && segments < needed + SPARE_SEGMENTS);
     }
 
     /** How large a segment becomes before it ends, instead of {@code segmentBytes}. */
@@ -32,7 +29,7 @@ public final class ScarceFiles {
         if (crowding < Disk.CROWDED) {
             return segmentBytes;
         }
-        return crowding < ALMOST_NONE
+        return crowding < Disk.ALMOST_NONE
                 ? (int) Math.max(segmentBytes, Math.min(logBytes / PARTS, AMPLE_BYTES))
                 : Integer.MAX_VALUE;
     }

@@ -70,6 +70,9 @@ public interface Disk {
     /** The {@link #crowding()} from which on segments are scarce. */
     double CROWDED = 0.5;
 
+    /** The {@link #crowding()} from which on a log gets a segment only when its last one takes no more. */
+    double ALMOST_NONE = 0.75;
+
     /** Segments as a fraction of those that the heap can hold; from {@link #CROWDED} on, only necessary ones should be added. */
     default double crowding() {
         return 0;

@@ -41,7 +41,7 @@ public final class FileDisk implements Disk {
     }
 
     private final FileBudget budget;
-    private final long segmentsMax;
+    private volatile long segmentsMax;
     private final Function<Path, DiskSpace> spaces;
     private final AlignedBuffers alignedBuffers = new AlignedBuffers();
     private final Map<Path, DirectWrites> directWrites = new ConcurrentHashMap<>();
@@ -72,8 +72,13 @@ public final class FileDisk implements Disk {
     }
 
     /** A disk whose logs take their share of the process's files, but at most {@code logFilesMax}. */
-    public static FileDisk limitedTo(long logFilesMax, long segmentsMax, Function<Path, DiskSpace> spaces) {
-        return new FileDisk(new FileBudget(filesMax(), logFilesMax), segmentsMax, spaces);
+    public static FileDisk limitedTo(long logFilesMax, Function<Path, DiskSpace> spaces) {
+        return new FileDisk(new FileBudget(filesMax(), logFilesMax), Long.MAX_VALUE, spaces);
+    }
+
+    /** Sets the number of segments that the heap has room for, at which the {@link #crowding} is {@link #ALMOST_NONE}. */
+    public void fitSegments(long count) {
+        segmentsMax = (long) (count / ALMOST_NONE);
     }
 
     @Override

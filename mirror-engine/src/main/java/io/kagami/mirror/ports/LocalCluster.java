@@ -5,6 +5,7 @@ import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Forwarding;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.role.TopicRole;
+import io.kagami.protocol.status.Notice;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Collection;
@@ -12,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -135,6 +137,12 @@ public interface LocalCluster {
 
     /** Why {@link #createMirrorTopic} would be refused now. */
     Optional<Refused> creationProblem(String topic, int partitions);
+
+    /** The topics that the brokers have no heap for. The cause names a heap that has room for all. */
+    record Shortage(Set<String> topics, Notice cause) {}
+
+    /** What would be refused if mirror topics with these numbers of partitions were created in this order. */
+    Optional<Shortage> heapShortage(SequencedMap<String, Integer> partitions);
 
     /** The replication factor of new mirror topics. */
     int replicationFactor();

@@ -819,11 +819,11 @@ public enum StatusCode {
     HEAP_OVERCOMMITTED(DIFFERS, "the configured limits allow {used} bytes in a heap of {limit} bytes", Remedy.FIT_HEAP),
     LOG_HEAP_NEAR_LIMIT(
             DIFFERS,
-            "replicas and segments take about {used} bytes of heap, and their share is {limit} bytes",
+            "partitions take about {used} bytes of heap, and new ones are refused above {limit} bytes",
             Remedy.RAISE_HEAP),
-    REPLICAS_NEAR_LIMIT(
+    NO_HEAP_FOR_PARTITIONS(
             DIFFERS,
-            "the broker hosts {used} replicas, and refuses new topics and partitions above {limit}",
+            "broker {broker} has no heap for further partitions, which may take {limit} of its {heap} MiB. A heap of {needed} MiB has room for all",
             Remedy.RAISE_HEAP),
     SEGMENTS_NEAR_LIMIT(
             DIFFERS,

@@ -90,11 +90,17 @@ public final class Brokers {
         return isActive(id) || (isBroker(id) && nodes.get(id).starting());
     }
 
-    /** The stamps describe the node's log directories, so they outlive its registrations. */
+    /**
+     * The stamps describe the node's log directories, so they outlive its registrations. Its heap does too, or else the cluster could give it any
+     * number of partitions while it starts.
+     */
     Brokers register(Registration node, long epoch) {
         Map<Uuid, Long> stamps = node(node.id()).map(BrokerImage::stamps).orElse(Map.of());
-        boolean tracked = with(new BrokerImage(node, epoch, true)).supports(Feature.REPLICA_LOSS);
-        return with(new BrokerImage(node, epoch, true, tracked, stamps, 0));
+        Brokers next = with(new BrokerImage(node, epoch, true));
+        int heapUnits = next.supports(Feature.FORMAT_11)
+                ? node(node.id()).map(BrokerImage::heapUnits).orElse(0)
+                : 0;
+        return with(new BrokerImage(node, epoch, true, next.supports(Feature.REPLICA_LOSS), stamps, heapUnits));
     }
 
     Brokers with(BrokerImage node) {

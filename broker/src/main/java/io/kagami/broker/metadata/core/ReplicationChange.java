@@ -251,10 +251,9 @@ public sealed interface ReplicationChange extends ClusterRecord {
 
     /**
      * Replaces all stamps of the broker's log directories; see {@link BrokerImage#stamps}. From metadata version 5. It also carries the broker's
-     * capacity, because older nodes must be able to read a registration.
+     * heap, because older nodes must be able to read a registration.
      */
-    record DirectoriesStamped(int broker, long brokerEpoch, Map<Uuid, Long> stamps, int replicasMax)
-            implements OfBroker {
+    record DirectoriesStamped(int broker, long brokerEpoch, Map<Uuid, Long> stamps, int heapUnits) implements OfBroker {
         @Override
         public RecordType type() {
             return RecordType.DIRECTORIES_STAMPED;
@@ -269,14 +268,14 @@ public sealed interface ReplicationChange extends ClusterRecord {
                             .node(broker)
                             .orElseThrow()
                             .withStamps(stamps)
-                            .withReplicasMax(replicasMax)));
+                            .withHeapUnits(heapUnits)));
         }
 
         @Override
         public void write(ByteWriter out) {
             writeBroker(out, this);
             ReplicationCodec.writeStamps(out, stamps);
-            out.int32(replicasMax);
+            out.int32(heapUnits);
         }
 
         static DirectoriesStamped read(ByteReader in) {
@@ -374,8 +373,9 @@ public sealed interface ReplicationChange extends ClusterRecord {
 
         @Override
         public void write(ByteWriter out) {
-            out.list(reassignments, each -> ReplicationCodec.write(out, each.id())
-                    .list(each.target(), out::int32));
+            out.list(
+                    reassignments,
+                    each -> ReplicationCodec.write(out, each.id()).list(each.target(), out::int32));
         }
 
         static PartitionsReassigned read(ByteReader in) {
@@ -410,9 +410,11 @@ public sealed interface ReplicationChange extends ClusterRecord {
         @Override
         public void write(ByteWriter out) {
             writeBroker(out, this);
-            out.list(points, each -> ReplicationCodec.write(
-                            ReplicationCodec.write(out, each.id()).int32(each.leaderEpoch()), each.truncation())
-                    .int8(each.includesLeader() ? 1 : 0));
+            out.list(
+                    points,
+                    each -> ReplicationCodec.write(
+                                    ReplicationCodec.write(out, each.id()).int32(each.leaderEpoch()), each.truncation())
+                            .int8(each.includesLeader() ? 1 : 0));
         }
 
         static LogsTruncated read(ByteReader in) {
@@ -476,10 +478,12 @@ public sealed interface ReplicationChange extends ClusterRecord {
 
         @Override
         public void write(ByteWriter out) {
-            out.list(releases, each -> ReplicationCodec.write(out, each.id())
-                    .int32(each.tenure())
-                    .int64(each.stopId())
-                    .int64(each.atMs()));
+            out.list(
+                    releases,
+                    each -> ReplicationCodec.write(out, each.id())
+                            .int32(each.tenure())
+                            .int64(each.stopId())
+                            .int64(each.atMs()));
         }
 
         static MirrorsReleased read(ByteReader in) {

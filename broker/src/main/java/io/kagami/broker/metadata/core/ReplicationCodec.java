@@ -45,7 +45,7 @@ final class ReplicationCodec {
             write(out, node.registration()).int64(node.epoch()).int8(node.fenced() ? 1 : 0);
             if (withDamage) {
                 writeStamps(out.int8(node.starting() ? 1 : 0), node.stamps());
-                out.int32(node.replicasMax());
+                out.int32(node.heapUnits());
             }
         });
     }
@@ -103,8 +103,10 @@ final class ReplicationCodec {
         out.int8(mirroring.readOnly() ? 1 : 0)
                 .int8(mirroring.pointDue() ? 1 : 0)
                 .int64(mirroring.releasedAtMs());
-        writeMap(out, mirroring.pending(), (id, pending) -> write(out.int32(id), pending.truncation())
-                .int64(pending.index()));
+        writeMap(
+                out,
+                mirroring.pending(),
+                (id, pending) -> write(out.int32(id), pending.truncation()).int64(pending.index()));
     }
 
     static Mirroring readMirroring(ByteReader in) {
@@ -127,9 +129,10 @@ final class ReplicationCodec {
 
     static ByteWriter write(ByteWriter out, Registration node) {
         out.int32(node.id()).uuid(node.directoryId()).int8(node.broker() ? 1 : 0);
-        writeMap(out, node.endpoints(), (name, endpoint) -> out.string(name)
-                .string(endpoint.host())
-                .int32(endpoint.port()));
+        writeMap(
+                out,
+                node.endpoints(),
+                (name, endpoint) -> out.string(name).string(endpoint.host()).int32(endpoint.port()));
         return out.string(node.rack())
                 .int32(node.minIsr())
                 .int8(node.uncleanElection() ? 1 : 0)

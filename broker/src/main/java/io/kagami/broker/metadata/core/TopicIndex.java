@@ -1,5 +1,6 @@
 package io.kagami.broker.metadata.core;
 
+import io.kagami.broker.node.PartitionHeap;
 import io.kagami.mirror.ports.KeptRange;
 import java.util.Collection;
 import java.util.List;
@@ -14,7 +15,7 @@ public final class TopicIndex {
     static final TopicIndex EMPTY = new TopicIndex();
 
     /** The key of partitions without an assignment, which belong to the only node. */
-    private static final int UNASSIGNED = Integer.MIN_VALUE;
+    static final int UNASSIGNED = Integer.MIN_VALUE;
 
     private ChunkedMap<String, ChunkedMap<String, TopicImage>> byMirror = ChunkedMap.empty();
     private ChunkedMap<String, Integer> formerSources = ChunkedMap.empty();
@@ -23,6 +24,7 @@ public final class TopicIndex {
     private ChunkedMap<Integer, Integer> replicas = ChunkedMap.empty();
     private ChunkedMap<Integer, Integer> preferred = ChunkedMap.empty();
     private ChunkedMap<PartitionId, ChunkedMap<String, KeptRange>> kept = ChunkedMap.empty();
+    private MirroredPartitions mirrored = MirroredPartitions.NONE;
     private int partitions;
 
     private TopicIndex() {}
@@ -43,6 +45,11 @@ public final class TopicIndex {
     /** The number of partitions that are {@link PartitionImage#hostedBy} the broker. */
     public int replicasOn(int broker) {
         return replicas.getOrDefault(broker, 0) + preferred.getOrDefault(UNASSIGNED, 0);
+    }
+
+    /** The heap that all partitions take on the broker. */
+    public PartitionHeap heapOn(int broker) {
+        return PartitionHeap.of(partitions, replicasOn(broker)).plus(mirrored.bytesOn(broker));
     }
 
     /** The number of partitions that the broker would lead if no topic were {@link #irregular}. */
@@ -99,6 +106,7 @@ public final class TopicIndex {
         next.partitions = partitions - old.size() + now.size();
         next.replicas = replicas;
         next.preferred = preferred;
+        next.mirrored = mirrored.updated(before, after);
         for (int i = 0; i < Math.max(old.size(), now.size()); i++) {
             List<Integer> from = i < old.size() ? old.get(i).replicas() : null;
             List<Integer> to = i < now.size() ? now.get(i).replicas() : null;

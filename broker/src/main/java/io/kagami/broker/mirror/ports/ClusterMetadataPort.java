@@ -4,6 +4,7 @@ import io.kagami.broker.config.ConfigContext;
 import io.kagami.broker.config.GroupConfigs;
 import io.kagami.broker.config.TieringRules;
 import io.kagami.broker.metadata.Cluster;
+import io.kagami.broker.metadata.PartitionRoom;
 import io.kagami.broker.metadata.Placement;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.ClusterRecord.ProducerIdsRaised;
@@ -52,10 +53,12 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -292,6 +295,19 @@ public final class ClusterMetadataPort implements LocalCluster {
         return ClusterRules.checkNewTopic(image, topic, partitions)
                 .or(() -> placement().check(image.brokers()))
                 .map(refusal -> new Refused(refusal.errorCode(), refusal.message()));
+    }
+
+    @Override
+    public Optional<Shortage> heapShortage(SequencedMap<String, Integer> partitions) {
+        PartitionRoom.Forecast room = cluster.forecastRoom();
+        Placement placement = placement();
+        Set<String> refused = new HashSet<>();
+        partitions.forEach((topic, count) -> {
+            if (!room.fits(count, placement, true)) {
+                refused.add(topic);
+            }
+        });
+        return room.shortage().map(cause -> new Shortage(refused, cause));
     }
 
     @Override

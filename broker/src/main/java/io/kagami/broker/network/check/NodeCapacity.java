@@ -1,10 +1,10 @@
 package io.kagami.broker.network.check;
 
 import io.kagami.broker.metadata.Cluster;
-import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.network.SocketServer;
 import io.kagami.broker.network.check.Usage.Resource;
 import io.kagami.broker.node.HeapPlan;
+import io.kagami.broker.node.PartitionHeap;
 import io.kagami.broker.node.ShardSize;
 import io.kagami.log.ProducerMemory;
 import io.kagami.log.disk.Disk;
@@ -53,12 +53,8 @@ public final class NodeCapacity {
     }
 
     public List<Usage> usages() {
-        long replicas = cluster.image().topicIndex().replicasOn(cluster.nodeId());
-        long mirrored = cluster.image().topics().values().stream()
-                .filter(topic -> topic.mirror() != null)
-                .mapToLong(TopicImage::partitions)
-                .sum();
-        List<Usage> usages = new ArrayList<>(ofLogs(heap(), replicas, segments.getAsLong(), mirrored));
+        PartitionHeap partitions = cluster.image().topicIndex().heapOn(cluster.nodeId());
+        List<Usage> usages = new ArrayList<>(ofLogs(heap(), partitions, segments.getAsLong()));
         usages.add(new Usage(Resource.PRODUCERS, ProducerMemory.PROCESS.used(), ProducerMemory.PROCESS.limit()));
         usages.add(new Usage(Resource.FILES, server.descriptors(), server.descriptorsMax()));
         usages.add(new Usage(
@@ -70,16 +66,15 @@ public final class NodeCapacity {
         return usages;
     }
 
-    static List<Usage> ofLogs(HeapPlan plan, long replicas, long segments, long mirrored) {
-        return List.of(
-                plan.isOvercommitted()
-                        ? new Usage(Resource.HEAP, plan.committedBytes(), plan.heapBytes())
-                        : new Usage(
-                                Resource.LOG_HEAP,
-                                HeapPlan.logBytes(replicas, segments, mirrored),
-                                plan.bytes(HeapPlan.Part.LOGS)),
-                new Usage(Resource.REPLICAS, replicas, plan.replicasMax()),
-                new Usage(Resource.SEGMENTS, segments, (long) (plan.segmentsMax() * Disk.CROWDED)));
+    static List<Usage> ofLogs(HeapPlan plan, PartitionHeap partitions, long segments) {
+        List<Usage> usages = new ArrayList<>();
+        if (plan.isOvercommitted()) {
+            usages.add(new Usage(Resource.HEAP, plan.committedBytes(), plan.heapBytes()));
+        }
+        usages.add(new Usage(Resource.LOG_HEAP, partitions.bytes(), HeapPlan.partitionBytesMax(plan.heapBytes())));
+        long lateFrom = (long) (plan.segmentsMax(partitions) * Disk.CROWDED / Disk.ALMOST_NONE);
+        usages.add(new Usage(Resource.SEGMENTS, segments, lateFrom));
+        return usages;
     }
 
     /** Excludes the coordinator state, which {@link NodeCheck} judges together with that of the other brokers. */

@@ -12,10 +12,9 @@ public record Usage(Resource resource, long used, long limit) {
     private static final double WARNING_RATIO = 0.8;
 
     public enum Resource {
-        /** Takes the place of {@link #LOG_HEAP} if the other shares leave nothing. */
+        /** Reported only if the limits exceed the heap. */
         HEAP(StatusCode.HEAP_OVERCOMMITTED),
         LOG_HEAP(StatusCode.LOG_HEAP_NEAR_LIMIT),
-        REPLICAS(StatusCode.REPLICAS_NEAR_LIMIT),
         SEGMENTS(StatusCode.SEGMENTS_NEAR_LIMIT),
         PRODUCERS(StatusCode.PRODUCERS_NEAR_LIMIT),
         COORDINATOR_IDS(StatusCode.SHARD_NEAR_LIMIT),

@@ -40,7 +40,7 @@ final class DirectoryAudit {
 
     private final int self;
     private final long brokerEpoch;
-    private final int replicasMax;
+    private final int heapUnits;
     private final LogDirectory logs;
     private final StampFile file;
     private final Supplier<ClusterImage> images;
@@ -54,14 +54,14 @@ final class DirectoryAudit {
     DirectoryAudit(
             int self,
             long brokerEpoch,
-            int replicasMax,
+            int heapUnits,
             LogDirectory logs,
             StampFile file,
             Supplier<ClusterImage> images,
             Consumer<ReplicationChange> commit) {
         this.self = self;
         this.brokerEpoch = brokerEpoch;
-        this.replicasMax = replicasMax;
+        this.heapUnits = heapUnits;
         this.logs = logs;
         this.file = file;
         this.images = images;
@@ -204,7 +204,7 @@ final class DirectoryAudit {
         });
         unseen.forEach(stamps::putIfAbsent);
         if (!stamps.isEmpty()) {
-            commit.accept(new DirectoriesStamped(self, brokerEpoch, stamps, replicasMax));
+            commit.accept(new DirectoriesStamped(self, brokerEpoch, stamps, heapUnits));
         }
     }
 

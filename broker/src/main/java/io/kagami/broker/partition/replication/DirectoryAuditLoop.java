@@ -48,7 +48,7 @@ public final class DirectoryAuditLoop implements DirectoryEvidence, AutoCloseabl
         this.cluster = cluster;
         this.fatal = fatal;
         this.audit = new DirectoryAudit(
-                cluster.nodeId(), brokerEpoch, cluster.replicasMax(), logs, stamps, cluster::image, this::commit);
+                cluster.nodeId(), brokerEpoch, cluster.heapUnits(), logs, stamps, cluster::image, this::commit);
     }
 
     /**

@@ -9,6 +9,7 @@ import io.kagami.broker.metadata.core.ReplicationChange.IsrChange;
 import io.kagami.broker.metadata.core.ReplicationChange.IsrsChanged;
 import io.kagami.broker.metadata.core.TopicRecord.TopicCreated;
 import io.kagami.broker.monitoring.metrics.PartitionCounts;
+import io.kagami.broker.node.PartitionHeap;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
@@ -66,11 +67,20 @@ public final class TestCluster {
         List<PartitionImage> all = state.topics().values().stream()
                 .flatMap(topic -> topic.partitionImages().stream())
                 .toList();
+        List<PartitionImage> mirrored = state.topics().values().stream()
+                .filter(topic -> topic.mirror() != null)
+                .flatMap(topic -> topic.partitionImages().stream())
+                .toList();
         assertThat(state.partitions()).isEqualTo(all.size());
         for (BrokerImage node : state.brokers().nodes()) {
             PartitionCounts counts = PartitionCounts.of(state, node.id());
             assertThat(all.stream().filter(each -> each.hostedBy(node.id()))).hasSize(counts.replicas());
             assertThat(all.stream().filter(each -> each.ledBy(node.id()))).hasSize(counts.leaders());
+            long hosted =
+                    mirrored.stream().filter(each -> each.hostedBy(node.id())).count();
+            assertThat(state.topicIndex().heapOn(node.id()))
+                    .isEqualTo(PartitionHeap.of(all.size(), counts.replicas())
+                            .plus(PartitionHeap.mirroringBytes(mirrored.size(), hosted)));
         }
         for (String mirror : state.mirrors().keySet()) {
             assertThat(state.topics().values().stream().filter(topic -> mirror.equals(topic.mirror())))

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.tuple;
 import io.kagami.broker.network.check.NodeCheck.Response;
 import io.kagami.broker.network.check.NodeReports.Report;
 import io.kagami.broker.node.HeapPlan;
+import io.kagami.broker.node.PartitionHeap;
 import io.kagami.broker.node.ShardSize;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
@@ -118,20 +119,22 @@ class NodeCheckTest {
 
     @ParameterizedTest
     @CsvSource({
-        "0, 27000, 27000, 0, ''",
-        "0, 28000, 28000, 0, LOG_HEAP_NEAR_LIMIT",
-        "0, 10000, 10000, 90000, ''",
-        "0, 11000, 11000, 11000, LOG_HEAP_NEAR_LIMIT",
-        "0, 53000, 53000, 0, LOG_HEAP_NEAR_LIMIT REPLICAS_NEAR_LIMIT",
+        "0, 23000, 23000, 0, ''",
+        "0, 24000, 24000, 0, LOG_HEAP_NEAR_LIMIT",
+        "0, 8500, 8500, 8500, ''",
+        "0, 9000, 9000, 9000, LOG_HEAP_NEAR_LIMIT",
         "0, 100, 84000, 0, ''",
-        "0, 100, 105000, 0, LOG_HEAP_NEAR_LIMIT SEGMENTS_NEAR_LIMIT",
+        "0, 100, 90000, 0, SEGMENTS_NEAR_LIMIT",
+        "0, 8500, 40000, 8500, SEGMENTS_NEAR_LIMIT",
         "700, 1, 1, 0, HEAP_OVERCOMMITTED"
     })
     void logsAreMeasuredAgainstTheHeapPlan(
             long coordinatorMib, long replicas, long segments, long mirrored, String codes) {
         HeapPlan plan = HeapPlan.of(1 << 30, coordinatorMib << 20, HeapPlan.AUTOMATIC);
+        PartitionHeap partitions =
+                PartitionHeap.of(replicas, replicas).plus(PartitionHeap.mirroringBytes(mirrored, mirrored));
 
-        assertThat(NodeCapacity.ofLogs(plan, replicas, segments, mirrored).stream()
+        assertThat(NodeCapacity.ofLogs(plan, partitions, segments).stream()
                         .flatMap(usage -> usage.finding().stream())
                         .map(found -> found.notice().code())
                         .collect(Collectors.joining(" ")))

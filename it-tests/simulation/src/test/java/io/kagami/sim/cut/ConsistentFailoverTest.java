@@ -343,6 +343,22 @@ class ConsistentFailoverTest {
         });
     }
 
+    @Test
+    @Tag("full")
+    void aClusterWithoutHeapForAKeptRangeFailsOverToTheCut() {
+        simulate(3, PipelineMix.steady(2, -1), () -> {
+            startWithCut();
+            world.restartWithHeap(world.world.node(world.coordinator().id() % 3 + 1), 600_000);
+            awaitFreshCut();
+            tangle(2);
+
+            failOver();
+
+            assertUntangled();
+            assertThat(world.world.image().topicIndex().hasKeptRanges()).isFalse();
+        });
+    }
+
     /** Records and offsets arrive, and the ordinary failover works. */
     private void assertMirrorsWithoutCut() {
         pipelines.hold();

@@ -11,13 +11,14 @@ import io.kagami.sim.source.Transactions;
 import io.kagami.sim.world.LiveHeap;
 import io.kagami.sim.world.Node;
 import java.util.Map;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What a node counts towards {@code coordinator.state.max.bytes} is what its objects take, and it refuses what does not fit. */
+/** What a node counts towards the limits of its heap plan is what its objects take, and it refuses what does not fit. */
 class HeapEstimatesTest {
     private static final double ERROR_MAX = 1.25;
 
@@ -26,6 +27,12 @@ class HeapEstimatesTest {
     private record Size(long live, long counted) {
         static Size of(Node node) {
             return new Size(LiveHeap.of(node).bytes(owner -> true), BrokerAccess.coordinatorBytes(node.broker()));
+        }
+
+        static Size ofPartitions(Node node) {
+            return new Size(
+                    of(node).live(),
+                    node.cluster().image().topicIndex().heapOn(node.id()).bytes());
         }
 
         Size minus(Size earlier) {
@@ -85,6 +92,35 @@ class HeapEstimatesTest {
 
             assertThat((double) added.live() / added.counted()).isBetween(1 / ERROR_MAX, ERROR_MAX);
             assertThat(added.live() / groups / topics / partitions).isLessThan(bytesMax);
+        });
+    }
+
+    /** With one replica, each node leads all that it has. */
+    @Test
+    @Tag("full")
+    void mirroredTopicsTakeWhatIsCountedOnTheirCoordinatorAndLessElsewhere() {
+        MirrorWorld.simulate(1, 3, Map.of("default.replication.factor", "1"), started -> {
+            world = started;
+            world.configs.put("failover.mode", "consistent");
+            mirror(3, 1);
+            Map<Node, Size> before =
+                    world.world.nodes().stream().collect(Collectors.toMap(node -> node, Size::ofPartitions));
+            IntStream.range(0, 150)
+                    .forEach(topic -> world.source.produce(
+                            world.source
+                                    .create("t-payments-" + topic, 1)
+                                    .partitions
+                                    .getFirst(),
+                            1));
+            world.awaitEqual();
+            world.run(15_000);
+
+            before.forEach((node, earlier) -> {
+                Size added = Size.ofPartitions(node).minus(earlier);
+                System.out.printf("%s on %s%n", added, node);
+                assertThat((double) added.live() / added.counted())
+                        .isBetween(node.equals(world.coordinator()) ? 1 / ERROR_MAX : 0.5, 1.0);
+            });
         });
     }
 

@@ -4,6 +4,7 @@ import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.ConfigRecord;
 import io.kagami.broker.metadata.core.PartitionImage;
 import io.kagami.broker.metadata.core.TopicImage;
+import io.kagami.broker.node.HeapPlan;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.sync.configs.core.ConfigRules;
@@ -302,12 +303,27 @@ public final class MirrorWorld {
         await("all nodes", () -> world.nodes().stream().allMatch(Node::ready));
     }
 
+    /** Waits until every node knows the new heap. */
+    public void restartWithHeap(Node node, long bytes) {
+        node.machine().setHeapBytes(bytes);
+        kill(node, false);
+        restartAll();
+        await(
+                "the report of the heap",
+                () -> world.nodes().stream()
+                        .map(each ->
+                                each.cluster().image().brokers().node(node.id()).orElseThrow())
+                        .allMatch(broker -> !broker.fenced() && broker.heapUnits() == bytes / HeapPlan.UNIT_BYTES));
+    }
+
     /** Kills the partition's leader, waits for another, and returns the killed node, which stays down. */
     public Node failOver(String topic, int partition) {
         Node former = leader(topic, partition);
         kill(former, false);
-        await("a new leader", () -> !List.of(former.id(), PartitionImage.NO_LEADER)
-                .contains(topic(topic).partition(partition).leader()));
+        await(
+                "a new leader",
+                () -> !List.of(former.id(), PartitionImage.NO_LEADER)
+                        .contains(topic(topic).partition(partition).leader()));
         return former;
     }
 }

@@ -560,7 +560,7 @@ public final class Discovery {
                         .addKeyValue("topic", result.topic())
                         .log("Discovered a source topic");
             } else if (!source.mirrors().isOwnCopy(result.topic())) {
-                unmirrored.failed(result.topic(), StatusCode.TOPIC_NOT_STARTED.of(result.errorMessage()));
+                unmirrored.notStarted(result);
             }
         }
         updateMissingTopics();

@@ -36,11 +36,13 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
@@ -268,10 +270,11 @@ public final class TopicStarter {
     /** The copy of a topic that the mirror has already, such as one that is restored, becomes no more open than it is. */
     private CompletableFuture<List<TopicResult>> startAll(
             List<String> names, ClusterMetadata metadata, Set<Permit> permits, Observer observer) {
-        Map<Boolean, List<String>> own = names.stream().collect(Collectors.partitioningBy(name -> mirror.cluster()
-                .topic(name)
-                .filter(local -> mirror.name().equals(local.mirror()))
-                .isPresent()));
+        Map<Boolean, List<String>> own = names.stream()
+                .collect(Collectors.partitioningBy(name -> mirror.cluster()
+                        .topic(name)
+                        .filter(local -> mirror.name().equals(local.mirror()))
+                        .isPresent()));
         if (own.get(false).isEmpty()) {
             return startAdmitted(names, metadata, permits, observer);
         }
@@ -307,9 +310,27 @@ public final class TopicStarter {
                     clear.add(name);
                 }
             }
+            refuseWithoutHeap(clear, metadata, refused);
             return syncAcls(clear, permits.contains(Permit.DRY_RUN) ? AclRounds.NONE : acls)
                     .thenCompose(gate -> startClear(clear, new Start(metadata, permits, gate, observer)))
                     .thenApply(results -> concat(refused, results));
+        });
+    }
+
+    /** Moves the new topics that would not fit to the refused ones. That comes first, because reading their ACLs and configs takes heap too. */
+    private void refuseWithoutHeap(List<String> names, ClusterMetadata metadata, List<TopicResult> refused) {
+        SequencedMap<String, Integer> partitions = new LinkedHashMap<>();
+        names.stream()
+                .filter(name -> mirror.cluster().topic(name).isEmpty())
+                .forEach(name -> partitions.put(
+                        name, metadata.topics().get(name).partitions().size()));
+        mirror.cluster().heapShortage(partitions).ifPresent(shortage -> {
+            String text = shortage.cause().text();
+            List<Notice> causes = List.of(shortage.cause());
+            names.stream()
+                    .filter(shortage.topics()::contains)
+                    .forEach(name -> refused.add(new TopicResult(name, Errors.POLICY_VIOLATION.code(), text, causes)));
+            names.removeAll(shortage.topics());
         });
     }
 

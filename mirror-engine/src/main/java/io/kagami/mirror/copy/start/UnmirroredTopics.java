@@ -1,15 +1,18 @@
 package io.kagami.mirror.copy.start;
 
+import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,6 +25,8 @@ final class UnmirroredTopics {
     private final String mirror;
     private final SortedSet<String> occupied = new TreeSet<>();
     private final SortedMap<String, Notice> failed = new TreeMap<>();
+    /** The last lack of heap, or null. */
+    private Notice shortage;
 
     UnmirroredTopics(String mirror) {
         this.mirror = mirror;
@@ -43,6 +48,24 @@ final class UnmirroredTopics {
         if (!why.equals(failed.put(topic, why))) {
             warn(topic, why);
         }
+    }
+
+    /** The topic could not be created. A lack of heap can concern thousands of topics, so it is logged only for the first. */
+    void notStarted(TopicResult result) {
+        Notice cause = result.causes().stream()
+                .filter(UnmirroredTopics::lacksHeap)
+                .findFirst()
+                .orElseGet(() -> StatusCode.TOPIC_NOT_STARTED.of(result.errorMessage()));
+        if (cause.equals(shortage)) {
+            failed.put(result.topic(), cause);
+        } else {
+            shortage = lacksHeap(cause) ? cause : shortage;
+            failed(result.topic(), cause);
+        }
+    }
+
+    private static boolean lacksHeap(Notice cause) {
+        return cause.is(StatusCode.NO_HEAP_FOR_PARTITIONS);
     }
 
     void succeeded(String topic) {
@@ -75,9 +98,17 @@ final class UnmirroredTopics {
         if (!occupied.isEmpty()) {
             notes.add(StatusCode.TOPIC_NAMES_TAKEN.of(Printable.list(occupied, topic -> topic, NAMED_MAX)));
         }
-        if (!failed.isEmpty()) {
+        Map<Boolean, List<String>> lackHeap =
+                failed.keySet().stream().collect(Collectors.partitioningBy(topic -> lacksHeap(failed.get(topic))));
+        if (!lackHeap.get(true).isEmpty()) {
+            notes.add(StatusCode.TOPICS_NOT_MIRRORED.of(Printable.list(lackHeap.get(true), topic -> topic, NAMED_MAX)));
+            notes.add(shortage);
+        }
+        if (!lackHeap.get(false).isEmpty()) {
             notes.add(StatusCode.TOPICS_NOT_MIRRORED.of(Printable.list(
-                    failed.keySet(), topic -> topic + " (" + failed.get(topic).text() + ")", NAMED_MAX)));
+                    lackHeap.get(false),
+                    topic -> topic + " (" + failed.get(topic).text() + ")",
+                    NAMED_MAX)));
         }
         return notes;
     }
