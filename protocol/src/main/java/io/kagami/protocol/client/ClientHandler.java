@@ -263,7 +263,7 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
         InFlight first = inFlight.peek();
         if (first != null && Platform.nanoTime() - first.deadlineNanos() >= 0) {
             String remedy = first.apiKey() == ApiMessageType.API_VERSIONS.apiKey()
-                    ? ConnectionFaults.TIMEOUT_REMEDY
+                    ? ConnectionFaults.SILENT_REMEDY
                     : ConnectionFaults.SLOW_REMEDY;
             close(
                     "no response to " + Messages.nameOf(first.apiKey()) + " within "

@@ -80,6 +80,7 @@ final class Connecting {
         private final ClientHandler handler;
         private final Channel channel;
         private String step;
+        private boolean accepted;
 
         Attempt(InetAddress address, ClientHandler handler, Channel channel) {
             this.address = address;
@@ -205,6 +206,7 @@ final class Connecting {
     }
 
     private void connected(Attempt attempt) {
+        attempt.accepted = true;
         if (!security.usesTls()) {
             askVersions(attempt, FIRST_VERSION);
             return;
@@ -328,7 +330,9 @@ final class Connecting {
                                 + (handshakeFailure == null
                                         ? ""
                                         : "; at another address: " + handshakeFailure.getMessage()),
-                        ConnectionFaults.TIMEOUT_REMEDY),
+                        pending.stream().anyMatch(attempt -> attempt.accepted)
+                                ? ConnectionFaults.SILENT_REMEDY
+                                : ConnectionFaults.TIMEOUT_REMEDY),
                 null);
     }
 

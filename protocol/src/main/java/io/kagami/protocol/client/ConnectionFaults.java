@@ -19,6 +19,10 @@ import javax.net.ssl.SSLException;
 final class ConnectionFaults {
     static final String TIMEOUT_REMEDY = "Check the address, firewalls and routes, and that the broker is responsive";
 
+    /** For an address that has accepted the TCP connection, so that the network is not the cause. */
+    static final String SILENT_REMEDY =
+            "The address accepts connections, so check that it is a Kafka listener, and that broker's load and log";
+
     /** For a request to a broker that has responded before, so that its address is right. */
     static final String SLOW_REMEDY =
             "The broker had responded before, so check its load, its disks and its log, and whether it is still reachable";

@@ -348,7 +348,8 @@ class NettyConnectionTest {
                 .hasMessageStartingWith("no connection to no-such-host.invalid:9092: cannot resolve the host name");
         try (FakeBroker silent = FakeBroker.raw(group, (ctx, frame) -> {})) {
             assertThat(failure(NettyConnection.connect(options(60_000, 300), silent.node(1), group)))
-                    .hasMessageContaining("no connection within 300 ms (waiting for the ApiVersions response)");
+                    .hasMessageContaining("no connection within 300 ms (waiting for the ApiVersions response)")
+                    .hasMessageEndingWith(ConnectionFaults.SILENT_REMEDY);
         }
         try (FakeBroker closing = FakeBroker.raw(group, (ctx, frame) -> ctx.close())) {
             assertThat(failure(NettyConnection.connect(options(60_000, 5_000), closing.node(1), group)))
