@@ -90,7 +90,7 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
                 registry,
                 () -> cluster.image().brokers().singleNode()
                         || node.partitions().get(topic.name(), 0).isPresent());
-        this.shards = new LedShards<>(node, topic, electedEpoch -> new Index(), loaded -> {});
+        this.shards = new LedShards<>(node, topic, (number, electedEpoch) -> new Index(), loaded -> {});
     }
 
     /**

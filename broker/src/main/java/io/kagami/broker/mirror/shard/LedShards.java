@@ -11,8 +11,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
-import java.util.function.IntFunction;
 import org.apache.kafka.common.protocol.Errors;
 
 /** The partitions of an internal topic that this broker leads, each read anew for every tenure. Thread-safe; nothing blocks. */
@@ -35,13 +35,17 @@ public final class LedShards<B extends GroupCommit.Batch, C extends GroupCommit.
 
     private final ShardContext node;
     private final InternalTopic topic;
-    private final IntFunction<C> contents;
+    private final BiFunction<Integer, Integer, C> contents;
     private final Consumer<Shard<B, C>> onLoaded;
     private final Map<Integer, Shard<B, C>> shards = new ConcurrentHashMap<>();
     private volatile boolean closed;
 
-    /** @param contents makes the empty contents for a tenure */
-    public LedShards(ShardContext node, InternalTopic topic, IntFunction<C> contents, Consumer<Shard<B, C>> onLoaded) {
+    /** @param contents makes the empty contents for a partition number and a tenure */
+    public LedShards(
+            ShardContext node,
+            InternalTopic topic,
+            BiFunction<Integer, Integer, C> contents,
+            Consumer<Shard<B, C>> onLoaded) {
         this.node = node;
         this.topic = topic;
         this.contents = contents;
@@ -69,10 +73,16 @@ public final class LedShards<B extends GroupCommit.Batch, C extends GroupCommit.
         return new Refused(Errors.NOT_COORDINATOR.code(), "the broker does not lead " + topic + "-" + number);
     }
 
+    /** Unlike {@link #find}, it opens and closes nothing. */
+    public Optional<Shard<B, C>> known(int number) {
+        return Optional.ofNullable(shards.get(number));
+    }
+
     public Collection<Shard<B, C>> all() {
         return List.copyOf(shards.values());
     }
 
+    @SuppressWarnings("ReferenceEquality") // A reopened log is another object.
     private boolean isCurrent(int number, Shard<B, C> known) {
         Partition leader =
                 closed ? null : node.partitions().get(topic.name(), number).orElse(null);
@@ -91,7 +101,7 @@ public final class LedShards<B extends GroupCommit.Batch, C extends GroupCommit.
         if (tenure == Partition.NOT_LEADER) {
             return null;
         }
-        C empty = contents.apply(tenure);
+        C empty = contents.apply(number, tenure);
         Shard<B, C> fresh = new Shard<>(
                 leader,
                 tenure,

@@ -38,6 +38,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
@@ -126,14 +127,15 @@ final class StateShards implements StateCalls, AutoCloseable {
         }
     }
 
-    /** @param onChange runs on a shard's loop after its table has changed */
-    StateShards(ShardContext node, InternalTopic topic, Runnable onChange) {
+    /** @param onChange gets a shard's number on its loop, after its table has changed */
+    StateShards(ShardContext node, InternalTopic topic, IntConsumer onChange) {
         this.cluster = node.cluster();
         this.leadership = new ClusterLeadership(cluster);
         this.topic = topic;
         this.clock = node.clock();
         this.later = node.later();
-        this.shards = new LedShards<>(node, topic, epoch -> new Held(epoch, onChange), this::forgetObsolete);
+        this.shards = new LedShards<>(
+                node, topic, (number, epoch) -> new Held(epoch, () -> onChange.accept(number)), this::forgetObsolete);
     }
 
     void onChanges(List<TopicChange> changes) {
@@ -151,11 +153,9 @@ final class StateShards implements StateCalls, AutoCloseable {
                 shards.all().stream().map(shard -> shard.commits().loaded()).toArray(CompletableFuture<?>[]::new));
     }
 
-    /** By shard. */
-    Map<Integer, StateTable> tables() {
-        Map<Integer, StateTable> tables = new HashMap<>();
-        shards.all().forEach(shard -> tables.put(shard.partition().partition(), shard.contents().shown));
-        return tables;
+    /** Empty unless this broker leads the shard. */
+    Optional<StateTable> table(int number) {
+        return shards.known(number).map(shard -> shard.contents().shown);
     }
 
     /** Requires that the topic exists. All records of a partition are in one shard. */

@@ -58,6 +58,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -135,11 +136,22 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
         if (StoredKeys.anyEnded(changes)) {
             offsets.values().forEach(copy -> copy.keySet().removeIf(key -> !StoredKeys.isCurrent(after, key)));
         }
-        count();
+        IntStream.range(0, topic.partitions()).forEach(this::count);
     }
 
-    private void count() {
-        memory.settleMirrors(() -> SyncedFootprint.byShard(cluster.image(), topic.name(), local.tables(), offsets));
+    private void count(int shard) {
+        memory.settleMirrors(
+                new TopicPartition(topic.name(), shard),
+                () -> local.table(shard)
+                        .map(table -> SyncedFootprint.ofShard(cluster.image(), shard, table, offsets))
+                        .orElse(0L));
+    }
+
+    /** A mirror's copy counts with the shard whose leader is its coordinator. */
+    private void countCopy(String mirror) {
+        if (topic.partitions() > 0) {
+            count(cluster.image().coordinatorShardNumber(mirror));
+        }
     }
 
     @Override
@@ -409,7 +421,7 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
                 .thenRun(() -> {
                     copy.keySet().removeIf(key -> !StoredKeys.isCurrent(cluster.image(), key));
                     offsets.put(mirror, copy);
-                    count();
+                    countCopy(mirror);
                 });
     }
 
@@ -467,13 +479,13 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
             byShard.forEach((number, some) ->
                     writes.add(router.call(number, shard -> shard.putOffsets(number, cluster.nodeId(), mirror, some))
                             .thenRun(() -> copy.putAll(some))));
-            return counted(writes);
+            return counted(mirror, writes);
         });
     }
 
-    private CompletableFuture<Void> counted(List<CompletableFuture<?>> writes) {
+    private CompletableFuture<Void> counted(String mirror, List<CompletableFuture<?>> writes) {
         return CompletableFuture.allOf(writes.toArray(CompletableFuture<?>[]::new))
-                .whenComplete((done, failure) -> count());
+                .whenComplete((done, failure) -> countCopy(mirror));
     }
 
     private boolean allNodesKnow(Key key) {
@@ -493,7 +505,7 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
                 .forEach((number, some) -> writes.add(
                         router.call(number, shard -> shard.removeOffsets(number, cluster.nodeId(), mirror, some))
                                 .thenRun(() -> some.forEach(copy::remove))));
-        return counted(writes);
+        return counted(mirror, writes);
     }
 
     /**

@@ -6,10 +6,8 @@ import io.kagami.broker.mirror.core.StoreKey;
 import io.kagami.broker.partition.shard.CoordinatorMemory;
 import io.kagami.mirror.core.packed.OffsetMap;
 import io.kagami.mirror.core.packed.PackedMap;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.apache.kafka.common.TopicPartition;
 
 /**
  * Counts the heap that synced offsets take outside their groups. The store's own tables know their size, and those of the mirror's coordinator have the
@@ -33,24 +31,19 @@ final class SyncedFootprint {
     /**
      * For {@link CoordinatorMemory#settleMirrors}.
      *
-     * @param tables of the shards that this node leads
      * @param copies by mirror
      */
-    static Map<TopicPartition, Long> byShard(
+    static long ofShard(
             ClusterImage image,
-            String topic,
-            Map<Integer, StateTable> tables,
+            int shard,
+            StateTable table,
             Map<String, OffsetMap<StoreKey.OfSynced, ?, Long>> copies) {
-        Map<TopicPartition, Long> bytes = new HashMap<>();
-        tables.forEach((shard, table) -> bytes.put(
-                new TopicPartition(topic, shard),
-                of(
-                        table,
-                        copies.entrySet().stream()
-                                .filter(mirror -> image.coordinatorShardNumber(mirror.getKey()) == shard)
-                                .<OffsetMap<?, ?, ?>>map(Map.Entry::getValue)
-                                .toList())));
-        return bytes;
+        return of(
+                table,
+                copies.entrySet().stream()
+                        .filter(mirror -> image.coordinatorShardNumber(mirror.getKey()) == shard)
+                        .<OffsetMap<?, ?, ?>>map(Map.Entry::getValue)
+                        .toList());
     }
 
     /** The failover rows follow their offsets only after a round, so the missing ones count from the start. */

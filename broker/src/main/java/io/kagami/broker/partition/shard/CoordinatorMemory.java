@@ -7,7 +7,6 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,7 +23,8 @@ public final class CoordinatorMemory {
     private final AtomicLong nextWarningMs = new AtomicLong(Long.MIN_VALUE);
 
     private final Share ofMirrors = new Share();
-    private volatile Map<TopicPartition, ShardSize> mirrorShards = Map.of();
+    private final Map<TopicPartition, ShardSize> mirrorShards = new HashMap<>();
+    private long mirrorBytes;
 
     /** @param limit in bytes */
     public CoordinatorMemory(long limit, LongSupplier awakeMs) {
@@ -44,21 +44,18 @@ public final class CoordinatorMemory {
         return new Share();
     }
 
-    /** @param bytes what each partition of {@code __mirror_state} and its mirrors hold now. It is asked under a lock, so that no older answer wins. */
-    public synchronized void settleMirrors(Supplier<Map<TopicPartition, Long>> bytes) {
-        Map<TopicPartition, ShardSize> sizes = new HashMap<>();
-        bytes.get().forEach((shard, held) -> {
-            if (held > 0) {
-                sizes.put(shard, new ShardSize(held, 0, 0, Integer.MAX_VALUE));
-            }
-        });
-        long sum = sizes.values().stream().mapToLong(ShardSize::bytes).sum();
-        ofMirrors.settle(sum, sum);
-        mirrorShards = sizes;
+    /** @param bytes what the partition of {@code __mirror_state} and its mirrors hold now. It is asked under a lock, so that no older answer wins. */
+    public synchronized void settleMirrors(TopicPartition shard, LongSupplier bytes) {
+        long held = bytes.getAsLong();
+        ShardSize before = held > 0
+                ? mirrorShards.put(shard, new ShardSize(held, 0, 0, Integer.MAX_VALUE))
+                : mirrorShards.remove(shard);
+        mirrorBytes += held - (before == null ? 0 : before.bytes());
+        ofMirrors.settle(mirrorBytes, mirrorBytes);
     }
 
-    public Map<TopicPartition, ShardSize> mirrorShards() {
-        return mirrorShards;
+    public synchronized Map<TopicPartition, ShardSize> mirrorShards() {
+        return Map.copyOf(mirrorShards);
     }
 
     /** Whether a mirror may add offsets. */

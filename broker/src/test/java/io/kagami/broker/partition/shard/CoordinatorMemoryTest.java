@@ -2,6 +2,7 @@ package io.kagami.broker.partition.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
 
 class CoordinatorMemoryTest {
@@ -26,6 +27,20 @@ class CoordinatorMemoryTest {
         one.settle(5000, 0);
         assertThat(other.admits(0, false)).isTrue();
         assertThat(memory.used()).isEqualTo(5250);
+    }
+
+    @Test
+    void eachShardOfTheMirrorsIsCountedByItself() {
+        TopicPartition first = new TopicPartition("states", 0);
+        TopicPartition second = new TopicPartition("states", 1);
+        memory.settleMirrors(first, () -> 100);
+        memory.settleMirrors(second, () -> 20);
+        memory.settleMirrors(first, () -> 300);
+        assertThat(memory.used()).isEqualTo(320);
+
+        memory.settleMirrors(first, () -> 0);
+        assertThat(memory.used()).isEqualTo(20);
+        assertThat(memory.mirrorShards()).containsOnlyKeys(second);
     }
 
     @Test
