@@ -137,6 +137,7 @@ public final class MirrorFixture {
         cluster.put("supports", arguments -> !missingFeatures.contains((Feature) arguments[0]));
         cluster.put("topic", arguments -> Optional.ofNullable(topics.get((String) arguments[0])));
         cluster.put("topicsOf", any -> List.copyOf(topics.values()));
+        cluster.put("hasForwardedTopic", any -> topics.values().stream().anyMatch(LocalTopic::isForwarded));
         local.put("sourceStart", any -> null);
         pushes.put("find", any -> Optional.empty());
         pushes.put("readers", any -> (Executor) Runnable::run);

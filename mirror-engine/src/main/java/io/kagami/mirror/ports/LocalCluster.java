@@ -115,6 +115,9 @@ public interface LocalCluster {
 
     Collection<LocalTopic> topicsOf(String mirror);
 
+    /** It visits no topic. */
+    boolean hasForwardedTopic(String mirror);
+
     /** Each call of the result returns the mirror's topics that have changed since its previous call; the first returns all. */
     Supplier<List<TopicDelta>> topicDeltas(String mirror);
 

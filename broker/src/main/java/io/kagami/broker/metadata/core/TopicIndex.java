@@ -5,6 +5,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 
 /**
  * Counts and subsets of an image's topics that would otherwise need a scan of all partitions. It is derived from the topics and never stored.
@@ -18,6 +19,7 @@ public final class TopicIndex {
 
     private ChunkedMap<String, ChunkedMap<String, TopicImage>> byMirror = ChunkedMap.empty();
     private ChunkedMap<String, Integer> formerSources = ChunkedMap.empty();
+    private ChunkedMap<String, Integer> forwardingMirrors = ChunkedMap.empty();
     private ChunkedMap<String, Boolean> irregular = ChunkedMap.empty();
     private ChunkedMap<String, Boolean> unreplicated = ChunkedMap.empty();
     private ChunkedMap<Integer, Integer> replicas = ChunkedMap.empty();
@@ -33,6 +35,10 @@ public final class TopicIndex {
 
     Map<String, TopicImage> topicsOf(String mirror) {
         return byMirror.getOrDefault(mirror, ChunkedMap.empty());
+    }
+
+    public boolean hasForwardedTopic(String mirror) {
+        return forwardingMirrors.containsKey(mirror);
     }
 
     /** The {@link TopicImage#formerSource}s of all topics. */
@@ -94,7 +100,9 @@ public final class TopicIndex {
         List<PartitionImage> now = after == null ? List.of() : after.partitionImages();
         TopicIndex next = new TopicIndex();
         next.byMirror = byMirrorAfter(before, after);
-        next.formerSources = counted(counted(formerSources, before, -1), after, 1);
+        next.formerSources = counted(formerSources, before, after, TopicImage::formerSource);
+        next.forwardingMirrors =
+                counted(forwardingMirrors, before, after, topic -> topic.role().isForwarded() ? topic.mirror() : null);
         next.kept = keptAfter(before, after);
         next.partitions = partitions - old.size() + now.size();
         next.replicas = replicas;
@@ -119,13 +127,24 @@ public final class TopicIndex {
         return next;
     }
 
+    /** @param name under which a topic counts, or null */
     private static ChunkedMap<String, Integer> counted(
-            ChunkedMap<String, Integer> sources, TopicImage topic, int change) {
-        if (topic == null || topic.formerSource() == null) {
-            return sources;
+            ChunkedMap<String, Integer> counts,
+            TopicImage before,
+            TopicImage after,
+            Function<TopicImage, String> name) {
+        return plus(
+                plus(counts, before == null ? null : name.apply(before), -1),
+                after == null ? null : name.apply(after),
+                1);
+    }
+
+    private static ChunkedMap<String, Integer> plus(ChunkedMap<String, Integer> counts, String name, int change) {
+        if (name == null) {
+            return counts;
         }
-        int count = sources.getOrDefault(topic.formerSource(), 0) + change;
-        return count == 0 ? sources.without(topic.formerSource()) : sources.with(topic.formerSource(), count);
+        int count = counts.getOrDefault(name, 0) + change;
+        return count == 0 ? counts.without(name) : counts.with(name, count);
     }
 
     private static boolean isIrregular(PartitionImage partition) {

@@ -195,6 +195,11 @@ public final class ClusterMetadataPort implements LocalCluster {
     }
 
     @Override
+    public boolean hasForwardedTopic(String mirror) {
+        return cluster.image().topicIndex().hasForwardedTopic(mirror);
+    }
+
+    @Override
     public Supplier<List<TopicDelta>> topicDeltas(String mirror) {
         AtomicReference<ClusterImage> seen = new AtomicReference<>();
         return () -> {

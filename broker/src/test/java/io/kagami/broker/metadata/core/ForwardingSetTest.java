@@ -34,6 +34,9 @@ class ForwardingSetTest {
                         .get("t")
                         .forwarding())
                 .isEqualTo(now);
+        assertThat(cluster.state().topicIndex().hasForwardedTopic("m"))
+                .isEqualTo(cluster.state().topics().get("t").role().isForwarded());
+        assertThat(cluster.state().topicIndex().hasForwardedTopic("other")).isFalse();
         return now;
     }
 

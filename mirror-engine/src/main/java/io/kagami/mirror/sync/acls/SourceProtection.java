@@ -6,7 +6,6 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalAcls;
-import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceSecurity;
@@ -14,8 +13,6 @@ import io.kagami.mirror.sync.acls.core.Restriction;
 import io.kagami.mirror.sync.acls.core.SourceAcls;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
-import java.util.Collection;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.errors.ClusterAuthorizationException;
@@ -41,9 +38,6 @@ public final class SourceProtection {
     /** Null until the source has answered. An outage leaves it. */
     private Restriction known;
 
-    private Collection<LocalTopic> searched = List.of();
-    private boolean forwards;
-
     SourceProtection(MirrorContext mirror, SourceCluster source) {
         this.mirror = mirror;
         this.source = source;
@@ -57,18 +51,8 @@ public final class SourceProtection {
         return !local.hasAuthorizer() && !mirror.isBuffer() && !waived;
     }
 
-    /** A failover asks for each topic, so the topics are searched only if the use matters, and once for each change of them. */
-    @SuppressWarnings("ReferenceEquality") // The listing stays the same object while the metadata does not change.
     private Use currentUse() {
-        if (guards(Use.READ) == guards(Use.WRITE)) {
-            return Use.READ;
-        }
-        Collection<LocalTopic> topics = mirror.cluster().topicsOf(mirror.name());
-        if (topics != searched) {
-            forwards = topics.stream().anyMatch(LocalTopic::isForwarded);
-            searched = topics;
-        }
-        return forwards ? Use.WRITE : Use.READ;
+        return mirror.cluster().hasForwardedTopic(mirror.name()) ? Use.WRITE : Use.READ;
     }
 
     /** Whether {@link #exposure} needs listings of the source's ACLs. */
