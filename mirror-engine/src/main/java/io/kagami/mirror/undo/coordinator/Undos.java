@@ -169,19 +169,23 @@ public final class Undos {
                 sweep().thenCompose(swept -> run.run()).thenCompose(results -> {
                     running.values().removeIf(started::equals);
                     release.run();
-                    return sweep().thenApply(swept ->
-                            results.stream().map(this::withRemaining).toList());
+                    return sweep().thenApply(swept -> withRemaining(results));
                 }),
                 started.results());
         return started.results();
     }
 
-    /** Names the records that an undo has taken out of the topic. The sweep has ended the ranges of those that have returned. */
-    private TopicResult withRemaining(TopicResult result) {
-        List<KeptRange> ranges = mirror.saved().kept().stream()
-                .filter(range ->
-                        range.cause() == Cause.UNDONE && range.origin().topic().equals(result.topic()))
+    /** Names the records that an undo has taken out of each topic. The sweep has ended the ranges of those that have returned. */
+    private List<TopicResult> withRemaining(List<TopicResult> results) {
+        Map<String, List<KeptRange>> byTopic = mirror.saved().kept().stream()
+                .filter(range -> range.cause() == Cause.UNDONE)
+                .collect(Collectors.groupingBy(range -> range.origin().topic()));
+        return results.stream()
+                .map(result -> withRemaining(result, byTopic.getOrDefault(result.topic(), List.of())))
                 .toList();
+    }
+
+    private static TopicResult withRemaining(TopicResult result, List<KeptRange> ranges) {
         long records = ranges.stream().mapToLong(KeptRange::records).sum();
         return result.errorCode() != 0 || records == 0
                 ? result
