@@ -56,6 +56,7 @@ import io.kagami.mirror.runtime.Inspections;
 import io.kagami.mirror.runtime.RunningMirrors;
 import io.kagami.mirror.status.TotalLag;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
+import io.kagami.protocol.platform.Platform;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -64,6 +65,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.LongSupplier;
@@ -99,6 +101,9 @@ public final class BrokerMirrors implements AutoCloseable {
     private final ClusterGroups groups;
     private final MirrorChanges changes;
     private final RunningMirrors engine;
+
+    /** Encoding a report of all partitions on a mirror's loop would hold up its fetches. */
+    private final ExecutorService encoder = Platform.current().newPool("mirror-reply", 1);
 
     private final ClusterPushes pushes;
     private final Inspections inspections;
@@ -157,9 +162,9 @@ public final class BrokerMirrors implements AutoCloseable {
                 options.credentials(),
                 node.clock(),
                 registry);
-        calls.serve(LeaderCalls.class, mirror -> engine.view(LeaderCalls.class, mirror));
-        calls.serve(PushCalls.class, mirror -> engine.view(PushCalls.class, mirror));
-        calls.serve(CoordinatorCalls.class, mirror -> engine.view(CoordinatorCalls.class, mirror));
+        calls.serve(LeaderCalls.class, mirror -> engine.view(LeaderCalls.class, mirror), encoder);
+        calls.serve(PushCalls.class, mirror -> engine.view(PushCalls.class, mirror), encoder);
+        calls.serve(CoordinatorCalls.class, mirror -> engine.view(CoordinatorCalls.class, mirror), encoder);
         this.inspections = new Inspections(engine);
         this.verifier = new RecordVerifier(cluster, partitions, calls, inspections);
         this.verifications = new VerifyFindings(node, verifier, ledger);
@@ -355,6 +360,7 @@ public final class BrokerMirrors implements AutoCloseable {
     public void close() {
         closed = true;
         engine.close();
+        encoder.shutdown();
         changes.close();
 
         pushes.close();

@@ -28,6 +28,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
@@ -55,7 +56,7 @@ public final class NodeCalls {
     private static final byte FAILURE = 2;
     private static final byte PART = 3;
 
-    private record Served(Method method, Function<String, ?> byKey) {}
+    private record Served(Method method, Function<String, ?> byKey, Executor encoder) {}
 
     private record Waiting(int node, Procedure procedure, CompletableFuture<Object> outcome) {}
 
@@ -81,9 +82,14 @@ public final class NodeCalls {
      * @param byKey finds the object that a call names; it may throw {@link Refused}
      */
     public <T> void serve(Class<T> api, Function<String, T> byKey) {
+        serve(api, byKey, Runnable::run);
+    }
+
+    /** @param encoder encodes the results in place of the thread that completes them, so they must not change afterwards */
+    public <T> void serve(Class<T> api, Function<String, T> byKey, Executor encoder) {
         local.put(api, byKey);
         for (Method method : api.getMethods()) {
-            served.put(nameOf(api, method), new Served(method, byKey));
+            served.put(nameOf(api, method), new Served(method, byKey, encoder));
         }
     }
 
@@ -211,6 +217,7 @@ public final class NodeCalls {
         try {
             Object[] arguments = procedure.readArguments(in.bytes());
             informed.thenCompose(ready -> procedure.invoke(target.byKey().apply(key), arguments))
+                    .thenApplyAsync(Procedure::encode, target.encoder())
                     .whenComplete((result, failure) -> reply(
                             sender,
                             failure == null ? frame(RESULT, id).bytes(result) : failure(id, Causes.of(failure))));

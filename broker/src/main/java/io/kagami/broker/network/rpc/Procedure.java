@@ -65,9 +65,8 @@ record Procedure(Method method, List<ObjectReader> parameters, ObjectReader resu
         return result.readValue(new ByteBufferBackedInputStream(bytes));
     }
 
-    CompletionStage<ByteBuffer> invoke(Object target, Object[] arguments) {
+    CompletionStage<?> invoke(Object target, Object[] arguments) {
         method.setAccessible(true);
-        return ((CompletionStage<?>) Reflection.call(() -> method.invoke(target, arguments)))
-                .thenApply(Procedure::encode);
+        return (CompletionStage<?>) Reflection.call(() -> method.invoke(target, arguments));
     }
 }

@@ -189,14 +189,28 @@ class NodeCallsTest {
                 .toCompletableFuture();
     }
 
+    @Test
+    void anEncoderTakesOverFromTheThreadThatCompletesAResult() {
+        List<Runnable> encodings = new ArrayList<>();
+        callee.calls.serve(Echo.class, callee::echo, encodings::add);
+        CompletableFuture<Value> result = echo(FULL, true);
+        held.forEach(Runnable::run);
+        assertThat(result).isNotDone();
+
+        encodings.forEach(Runnable::run);
+        assertThat(result).isCompletedWithValue(FULL);
+    }
+
     private static void assertRefused(CompletionStage<?> call, Errors error, String text) {
         assertThat(call)
                 .failsWithin(Duration.ofMinutes(1))
                 .withThrowableThat()
                 .havingCause()
                 .withMessageContaining(text)
-                .isInstanceOfSatisfying(Refused.class, refused -> assertThat(Errors.forCode(refused.errorCode()))
-                        .isEqualTo(error));
+                .isInstanceOfSatisfying(
+                        Refused.class,
+                        refused ->
+                                assertThat(Errors.forCode(refused.errorCode())).isEqualTo(error));
     }
 
     @Test
