@@ -31,11 +31,13 @@ import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.TopicSummary;
 import java.util.ArrayList;
-import java.util.Comparator;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -73,33 +75,41 @@ public final class Descriptions {
     }
 
     /** @param notes about the mirror as a whole */
-    public MirrorDescription of(
+    public CompletableFuture<MirrorDescription> of(
             StatusSnapshot statuses,
             boolean withPartitions,
             List<Notice> notes,
             List<Notice> held,
             List<MirrorSync> syncs) {
-        List<TopicLoss> losses = withPartitions
-                ? mirror.cluster().topicsOf(mirror.name()).stream()
-                        .map(topic -> new TopicLoss(topic.name(), loss(topic, statuses.of(topic.name()))))
-                        .toList()
-                : List.of();
-        Long offsetsAgeMs = assessor.offsetsAgeMs(mirror.cluster().topicsOf(mirror.name()).stream()
-                .filter(topic -> !topic.role().isStopped() && !statuses.isDeletedOnSource(topic.name()))
-                .toList());
-        MirrorHealth health = new MirrorHealth(
-                source.state(),
-                notes(statuses, notes),
-                held,
-                losses,
-                offsetsAgeMs,
-                assessor.cuts().status(),
-                mirror.config().failover().status().orElse(null),
-                withPartitions ? kept.get() : null);
-        List<MirrorTopicDescription> topics = mirror.cluster().topicsOf(mirror.name()).stream()
-                .sorted(Comparator.comparing(LocalTopic::name))
-                .map(topic -> topic(topic, statuses.of(topic.name()), withPartitions))
-                .toList();
+        Collection<LocalTopic> all = mirror.cluster().topicsOf(mirror.name());
+        List<TopicLoss> losses = new ArrayList<>();
+        List<LocalTopic> active = new ArrayList<>();
+        Map<String, MirrorTopicDescription> topics = new TreeMap<>();
+        return mirror.flow()
+                .inSlices(all, topic -> {
+                    List<PartitionStatus> parts = statuses.of(topic.name());
+                    topics.put(topic.name(), topic(topic, parts, withPartitions));
+                    if (withPartitions) {
+                        losses.add(new TopicLoss(topic.name(), loss(topic, parts)));
+                    }
+                    if (!topic.role().isStopped() && !statuses.isDeletedOnSource(topic.name())) {
+                        active.add(topic);
+                    }
+                })
+                .thenCompose(described -> assessor.offsetsAgeMs(active))
+                .thenApply(offsetsAgeMs -> new MirrorHealth(
+                        source.state(),
+                        notes(statuses, notes),
+                        held,
+                        List.copyOf(losses),
+                        offsetsAgeMs,
+                        assessor.cuts().status(),
+                        mirror.config().failover().status().orElse(null),
+                        withPartitions ? kept.get() : null))
+                .thenApply(health -> of(health, List.copyOf(topics.values()), syncs));
+    }
+
+    private MirrorDescription of(MirrorHealth health, List<MirrorTopicDescription> topics, List<MirrorSync> syncs) {
         return new MirrorDescription(
                 mirror.name(),
                 (short) 0,

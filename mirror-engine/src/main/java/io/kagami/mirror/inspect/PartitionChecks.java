@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 
 /** The part of a {@link ReadinessCheck} that looks at each partition. Used on the mirror's loop only. */
@@ -112,7 +113,8 @@ final class PartitionChecks {
         Map<PartitionName, PartitionStatus> reported = new HashMap<>();
         statuses.of(topic.name()).forEach(part -> reported.put(part.id().at(), part));
         return mirror.partitionsOf(topic).stream()
-                .map(id -> reported.getOrDefault(id.at(), PartitionStatus.unknown(id, "no leader has loaded it")))
+                .map(id -> Objects.requireNonNullElseGet(
+                        reported.get(id.at()), () -> PartitionStatus.unknown(id, "no leader has loaded it")))
                 .toList();
     }
 

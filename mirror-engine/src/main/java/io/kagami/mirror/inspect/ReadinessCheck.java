@@ -220,7 +220,16 @@ public final class ReadinessCheck {
     }
 
     private CompletableFuture<CheckClusterMirrorResponse> readDestination() {
-        select(); // Discovery may have started a topic in the meantime.
+        // Discovery may have started a topic in the meantime.
+        return mirror.flow()
+                .inSteps(this::select, this::checkUnmirrored, this::checkConnectOffsets)
+                .thenCompose(checked -> readDefects())
+                .thenCompose(read -> syncs.compareGroups())
+                .thenCompose(done -> leaders.statusesOfAllBrokers(names()))
+                .thenCompose(this::assess);
+    }
+
+    private void checkUnmirrored() {
         if (sourceProblem != null) {
             add(Severity.ERROR, FindingKind.SOURCE, sourceProblem);
         }
@@ -231,11 +240,6 @@ public final class ReadinessCheck {
                 .undecided(discovery.listed())
                 .filter(notice -> !isPartial())
                 .ifPresent(notice -> add(Severity.ERROR, FindingKind.FILTER, notice));
-        checkConnectOffsets();
-        return readDefects()
-                .thenCompose(read -> syncs.compareGroups())
-                .thenCompose(done -> leaders.statusesOfAllBrokers(names()))
-                .thenCompose(this::assess);
     }
 
     /** It is an error if only the default exclusion keeps the offsets from being mirrored. */
@@ -255,13 +259,12 @@ public final class ReadinessCheck {
     private CompletableFuture<CheckClusterMirrorResponse> assess(StatusSnapshot statuses) {
         FailoverOptions options =
                 FailoverOptions.of(mirror.config().failover().applyTo(OperationRequest.stop("", request, 0)));
-        return assessor.forecast(active, statuses, options).thenCompose(forecast -> {
-            checkIdentities(statuses, forecast);
-            PartitionChecks partitions = new PartitionChecks(mirror, source, descriptions, defects, statuses, maxLagMs);
-            return mirror.flow()
-                    .inSlices(active, partitions::check)
-                    .thenApply(checked -> result(statuses, forecast, partitions));
-        });
+        PartitionChecks partitions = new PartitionChecks(mirror, source, descriptions, defects, statuses, maxLagMs);
+        return assessor.forecast(active, statuses, options)
+                .thenCompose(forecast -> checkIdentities(statuses, forecast)
+                        .thenCompose(checked -> mirror.flow().inSlices(active, partitions::check))
+                        .thenCompose(checked -> assessor.offsetsAgeMs(active))
+                        .thenApply(offsetsAgeMs -> result(statuses, forecast, partitions, offsetsAgeMs)));
     }
 
     /** Adds the refusals that no other finding explains, and the risks. The findings about states and replicas name the stalls. */
@@ -304,7 +307,7 @@ public final class ReadinessCheck {
     }
 
     /** A failover loses nothing more of a topic that the source has deleted, but all of one that it has created again. */
-    private void checkIdentities(StatusSnapshot statuses, Assessor.Forecast forecast) {
+    private CompletableFuture<Void> checkIdentities(StatusSnapshot statuses, Assessor.Forecast forecast) {
         Stream.concat(active.stream(), stopped().stream().filter(topic -> !mirror.hasPushed(topic.name())))
                 .filter(topic -> sourceTopics.contains(topic.name()) && !source.same(SourceKey.of(topic, 0)))
                 .forEach(topic -> findings.add(FindingKind.NOT_MIRRORED.of(
@@ -316,20 +319,23 @@ public final class ReadinessCheck {
                                         source.topicId(topic.name()), topic.sourceTopicId())))));
         Findings deleted = new Findings();
         List<LocalTopic> remaining = new ArrayList<>();
-        for (LocalTopic topic : active) {
-            boolean exists = sourceTopics.contains(topic.name());
-            assessor.predecessor(topic.name()).ifPresent(notice -> deleted.add(notice, topic.name()));
+        return mirror.flow()
+                .inSlices(active, topic -> {
+                    boolean exists = sourceTopics.contains(topic.name());
+                    assessor.predecessor(topic.name()).ifPresent(notice -> deleted.add(notice, topic.name()));
 
-            boolean canFailOver = !forecast.assessment().refusals().containsKey(topic.name())
-                    && !forecast.stalls().containsKey(topic.name());
-            if (!exists && canFailOver && statuses.isDeletedOnSource(topic.name())) {
-                deleted.add(mirror.config().prefix().adapt(StatusCode.TOPIC_DELETED.of()), topic.name());
-            } else {
-                remaining.add(topic);
-            }
-        }
-        findings.addAll(deleted.as(Severity.WARNING, FindingKind.DELETED));
-        active = remaining;
+                    boolean canFailOver = !forecast.assessment().refusals().containsKey(topic.name())
+                            && !forecast.stalls().containsKey(topic.name());
+                    if (!exists && canFailOver && statuses.isDeletedOnSource(topic.name())) {
+                        deleted.add(mirror.config().prefix().adapt(StatusCode.TOPIC_DELETED.of()), topic.name());
+                    } else {
+                        remaining.add(topic);
+                    }
+                })
+                .thenRun(() -> {
+                    findings.addAll(deleted.as(Severity.WARNING, FindingKind.DELETED));
+                    active = remaining;
+                });
     }
 
     /** An undo may have emptied the log, or the source's topic. */
@@ -355,7 +361,7 @@ public final class ReadinessCheck {
     }
 
     private CheckClusterMirrorResponse result(
-            StatusSnapshot statuses, Assessor.Forecast forecast, PartitionChecks partitions) {
+            StatusSnapshot statuses, Assessor.Forecast forecast, PartitionChecks partitions, Long offsetsAgeMs) {
         selection
                 .refused()
                 .forEach(result -> findings.add(Findings.refused(Severity.ERROR, FindingKind.NO_MATCH, result)));
@@ -401,7 +407,7 @@ public final class ReadinessCheck {
                 active.stream().mapToInt(LocalTopic::partitions).sum(),
                 lagMs < 0 || chain.lagMs() < 0 ? -1 : lagMs + chain.lagMs(),
                 List.copyOf(findings),
-                assessor.offsetsAgeMs(active),
+                offsetsAgeMs,
                 cut,
                 mirror.config().failover().status().orElse(null),
                 null,

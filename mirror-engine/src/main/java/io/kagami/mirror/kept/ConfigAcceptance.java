@@ -45,24 +45,22 @@ public final class ConfigAcceptance {
      * @param preview whether each count names the {@link ListedId} that confirms it
      */
     public CompletableFuture<Map<String, Notice>> count(List<String> topics, boolean preview) {
-        long deadlineMs = mirror.executor().elapsedMs() + TIMEOUT_MS;
+
         Map<String, Notice> counted = new HashMap<>();
         Notice late =
                 StatusCode.ACCEPT_NOT_COUNTED.of("the count took too long; check the source, or select fewer topics");
-        CompletableFuture<List<Void>> all = sync.sourceConfigs()
-                .read(topics)
-                .thenCompose(found -> mirror.flow()
-                        .each(
-                                topics.stream().filter(this::isHeld).toList(),
-                                TOPICS_IN_FLIGHT,
-                                name -> mirror.cluster()
-                                        .topic(name)
-                                        .filter(topic -> mirror.executor().elapsedMs() < deadlineMs)
-                                        .map(topic ->
-                                                count(topic, preview).thenAccept(notice -> counted.put(name, notice)))
-                                        .orElseGet(() -> completedFuture(null))));
         return mirror.flow()
-                .within(TIMEOUT_MS, all, List.of())
+                .eachWithin(
+                        TIMEOUT_MS,
+                        sync.sourceConfigs()
+                                .read(topics)
+                                .thenApply(found ->
+                                        topics.stream().filter(this::isHeld).toList()),
+                        TOPICS_IN_FLIGHT,
+                        name -> mirror.cluster()
+                                .topic(name)
+                                .map(topic -> count(topic, preview).thenAccept(notice -> counted.put(name, notice)))
+                                .orElseGet(() -> completedFuture(null)))
                 .thenApply(done -> topics.stream()
                         .filter(this::isHeld)
                         .collect(Collectors.toMap(topic -> topic, topic -> counted.getOrDefault(topic, late))));

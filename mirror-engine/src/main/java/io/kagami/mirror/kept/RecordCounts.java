@@ -57,20 +57,17 @@ record RecordCounts(MirrorContext mirror, PartitionLeaders leaders, HeldCleaning
 
     private CompletableFuture<List<Item>> count(
             List<Item> items, Survey.Result survey, BiFunction<Item, Count, Item> result) {
-        long deadlineMs = mirror.executor().elapsedMs() + TIMEOUT_MS;
+
         Map<String, Count> counted = new HashMap<>();
-        CompletableFuture<List<Void>> all = mirror.flow()
-                .each(
-                        items,
-                        ITEMS_IN_FLIGHT,
-                        item -> mirror.executor().elapsedMs() >= deadlineMs
-                                ? completedFuture(null)
-                                : Stages.accept(
-                                        mirror.flow().on(count(item, survey)),
-                                        count -> counted.put(item.id(), count),
-                                        failure -> {}));
         return mirror.flow()
-                .within(TIMEOUT_MS, all, List.of())
+                .eachWithin(
+                        TIMEOUT_MS,
+                        completedFuture(items),
+                        ITEMS_IN_FLIGHT,
+                        item -> Stages.accept(
+                                mirror.flow().on(count(item, survey)),
+                                count -> counted.put(item.id(), count),
+                                failure -> {}))
                 .thenApply(done -> items.stream()
                         .map(item -> result.apply(item, counted.getOrDefault(item.id(), uncounted(item, survey))))
                         .toList());

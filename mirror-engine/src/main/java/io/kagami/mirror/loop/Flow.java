@@ -4,6 +4,7 @@ import io.kagami.protocol.platform.Pacer;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
+import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -20,6 +21,12 @@ public record Flow(MirrorExecutor loop) {
     public static final long RETRY_MS = 500;
 
     static final int SLICE_ITEMS = 200;
+    static final long SLICE_MS = 2;
+
+    /** A slice grows by its usual size for every so long that it has waited for its turn. */
+    static final long WAIT_MS_PER_SLICE = 4 * SLICE_MS;
+
+    static final int SLICES_JOINED_MAX = 25;
 
     /** Takes the stage's outcome to a later task of the loop. */
     public <T> CompletableFuture<T> on(CompletionStage<T> stage) {
@@ -88,26 +95,59 @@ public record Flow(MirrorExecutor loop) {
     }
 
     /**
-     * For work on each of many topics, which in one task would hold up the fetches. Each of several slices is a task of its own, and so is what follows them.
-     * A single slice runs within this call.
+     * For work on each of many topics or groups, which in one task would hold up the fetches. A slice ends after a number of items or a time. The first runs
+     * within this call, and each further one is a task of its own, as is what follows them. On a crowded loop the slices grow, so that the work still ends soon.
+     *
+     * @param items must tolerate what other tasks change between two slices
      */
-    public <T> CompletableFuture<Void> inSlices(List<T> items, Consumer<T> work) {
-        if (items.size() <= SLICE_ITEMS) {
-            return attempt(() -> Stages.after(() -> items.forEach(work)));
+    public <T> CompletableFuture<Void> inSlices(Iterable<T> items, Consumer<? super T> work) {
+        return attempt(() -> {
+            Iterator<T> rest = items.iterator();
+            long firstEndedMs = slice(rest, work, 1);
+            return !rest.hasNext()
+                    ? CompletableFuture.<Void>completedFuture(null)
+                    : on(CompletableFuture.completedFuture(firstEndedMs))
+                            .thenCompose(first -> iterate(first, endedMs -> !rest.hasNext(), endedMs -> {
+                                long turns = (loop.elapsedMs() - endedMs) / WAIT_MS_PER_SLICE;
+                                return CompletableFuture.completedFuture(
+                                        slice(rest, work, Math.clamp(turns, 1, SLICES_JOINED_MAX)));
+                            }))
+                            .<Void>thenApply(endedMs -> null);
+        });
+    }
+
+    /** As {@link #inSlices}, for steps of which each may visit all topics. */
+    public CompletableFuture<Void> inSteps(Runnable... steps) {
+        return inSlices(List.of(steps), Runnable::run);
+    }
+
+    /** Returns when it has ended. */
+    private <T> long slice(Iterator<T> rest, Consumer<? super T> work, int size) {
+        long nowMs = loop.elapsedMs();
+        long deadlineMs = nowMs + size * SLICE_MS;
+        for (int left = size * SLICE_ITEMS; left > 0 && nowMs < deadlineMs && rest.hasNext(); left--) {
+            work.accept(rest.next());
+            nowMs = loop.elapsedMs();
         }
-        return on(CompletableFuture.completedFuture(0))
-                .thenCompose(first -> iterate(first, from -> from == items.size(), from -> {
-                    int to = Math.min(items.size(), from + SLICE_ITEMS);
-                    items.subList(from, to).forEach(work);
-                    return CompletableFuture.completedFuture(to);
-                }))
-                .thenApply(end -> null);
+        return nowMs;
     }
 
     /** See {@link Pacer#each}. The tasks may complete on any thread. */
     public <T, R> CompletableFuture<List<R>> each(
             Collection<T> items, int limit, Function<T, ? extends CompletionStage<R>> task) {
         return Pacer.each(items, limit, item -> resume(task.apply(item)));
+    }
+
+    /** As {@link #each}, but it starts no task after this time, and completes then at the latest. Running tasks are not cancelled. */
+    public <T> CompletableFuture<?> eachWithin(
+            long ms,
+            CompletionStage<? extends Collection<T>> items,
+            int limit,
+            Function<T, ? extends CompletionStage<Void>> task) {
+        long deadlineMs = loop.elapsedMs() + ms;
+        Function<T, CompletionStage<Void>> inTime =
+                item -> loop.elapsedMs() < deadlineMs ? task.apply(item) : CompletableFuture.completedFuture(null);
+        return within(ms, items.thenCompose(all -> each(all, limit, inTime)), List.of());
     }
 
     /** Runs a bounded number of tasks at a time, and the others in order. */

@@ -37,7 +37,7 @@ public final class MirrorLoop implements MirrorExecutor, AutoCloseable {
     @Override
     public void post(Runnable task, Runnable dropped) {
         try {
-            executor.execute(guarded(task));
+            executor.execute(() -> run(task));
         } catch (RejectedExecutionException e) {
             // This happens only after close.
             LOG.atDebug().addKeyValue("mirror", mirror).log("Dropped a task of a closed mirror");
@@ -48,7 +48,7 @@ public final class MirrorLoop implements MirrorExecutor, AutoCloseable {
     @Override
     public Cancel after(long delayMs, Runnable task) {
         try {
-            ScheduledFuture<?> scheduled = executor.schedule(guarded(task), delayMs, TimeUnit.MILLISECONDS);
+            ScheduledFuture<?> scheduled = executor.schedule(() -> run(task), delayMs, TimeUnit.MILLISECONDS);
             return () -> scheduled.cancel(false);
         } catch (RejectedExecutionException e) {
             return () -> {};
@@ -89,17 +89,15 @@ public final class MirrorLoop implements MirrorExecutor, AutoCloseable {
         }
     }
 
-    private Runnable guarded(Runnable task) {
-        return () -> {
-            thread = Thread.currentThread();
-            try {
-                task.run();
-            } catch (Throwable t) {
-                // This is a bug, but the other partitions still need the thread.
-                LOG.atError().addKeyValue("mirror", mirror).setCause(t).log("A mirror loop task failed");
-            } finally {
-                thread = null;
-            }
-        };
+    private void run(Runnable task) {
+        thread = Thread.currentThread();
+        try {
+            task.run();
+        } catch (Throwable t) {
+            // This is a bug, but the other partitions still need the thread.
+            LOG.atError().addKeyValue("mirror", mirror).setCause(t).log("A mirror loop task failed");
+        } finally {
+            thread = null;
+        }
     }
 }

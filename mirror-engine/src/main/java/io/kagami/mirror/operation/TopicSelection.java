@@ -13,12 +13,12 @@ import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
@@ -47,6 +47,9 @@ public record TopicSelection(List<LocalTopic> topics, List<TopicResult> refused,
     public static TopicSelection withPushes(MirrorContext mirror, List<String> words, List<String> exclude) {
         List<PushedTopic> pushes = mirror.pushes().of(mirror.name());
         TopicSelection all = among(mirror, words, exclude, pushes);
+        if (pushes.isEmpty()) {
+            return all;
+        }
         Set<String> names = new HashSet<>(all.names());
         List<PushedTopic> pushed =
                 pushes.stream().filter(topic -> names.contains(topic.name())).toList();
@@ -107,11 +110,11 @@ public record TopicSelection(List<LocalTopic> topics, List<TopicResult> refused,
 
     private static TopicSelection among(
             MirrorContext mirror, List<String> words, List<String> exclude, List<PushedTopic> pushes) {
-        Map<String, LocalTopic> destination = new TreeMap<>();
+        Map<String, LocalTopic> destination = new HashMap<>();
         pushes.forEach(pushed ->
                 mirror.cluster().topic(pushed.name()).ifPresent(topic -> destination.put(topic.name(), topic)));
         mirror.cluster().topicsOf(mirror.name()).forEach(topic -> destination.put(topic.name(), topic));
-        Map<String, LocalTopic> selected = new TreeMap<>();
+        Map<String, LocalTopic> selected = new HashMap<>();
         List<TopicResult> refused = new ArrayList<>();
         TopicSelector taken = selector(List.of(), exclude);
         List<LocalTopic> candidates = destination.values().stream()

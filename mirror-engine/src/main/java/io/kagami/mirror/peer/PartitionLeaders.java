@@ -42,6 +42,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -81,6 +82,9 @@ public final class PartitionLeaders {
     private static final long FLUSH_TIMEOUT_MS = 10_000;
     private static final long ALLOWANCE_MAX_MS = 30_000;
     private static final int REPORTS_PER_BATCH = 1_000;
+
+    private static final Comparator<PartitionStatus> BY_NUMBER =
+            Comparator.comparingInt(status -> status.id().partition());
 
     private final MirrorContext mirror;
     private final MirrorPeers peers;
@@ -124,30 +128,54 @@ public final class PartitionLeaders {
     private List<MirrorPartition> partitionsOf(Collection<String> topics) {
         return topics.stream()
                 .distinct()
-                .flatMap(name -> mirror.cluster().topic(name).stream())
-                .filter(topic -> mirrorName.equals(topic.mirror()))
-                .flatMap(topic -> IntStream.range(0, topic.partitions())
-                        .mapToObj(number -> new MirrorPartition(mirrorName, topic.name(), topic.topicId(), number)))
+                .flatMap(name -> partitionsOf(name).stream())
                 .toList();
+    }
+
+    private List<MirrorPartition> partitionsOf(String name) {
+        return mirror.cluster()
+                .topic(name)
+                .filter(topic -> mirrorName.equals(topic.mirror()))
+                .map(topic -> IntStream.range(0, topic.partitions())
+                        .mapToObj(number -> new MirrorPartition(mirrorName, name, topic.topicId(), number))
+                        .toList())
+                .orElse(List.of());
     }
 
     private <T> CompletableFuture<List<Response<T>>> call(
             List<MirrorPartition> partitions,
             long timeoutMs,
             BiFunction<LeaderCalls, List<MirrorPartition>, CompletionStage<T>> request) {
-        return call(partitions, List.of(), timeoutMs, request);
+        Map<Integer, List<MirrorPartition>> byNode = new TreeMap<>();
+        assign(partitions, byNode);
+        return call(byNode, List.of(), timeoutMs, request);
+    }
+
+    private void assign(List<MirrorPartition> partitions, Map<Integer, List<MirrorPartition>> byNode) {
+        partitions.forEach(id -> byNode.computeIfAbsent(mirror.leadership().leader(id), node -> new ArrayList<>())
+                .add(id));
+    }
+
+    /** The partitions of these topics by their leaders. */
+    private CompletableFuture<Map<Integer, List<MirrorPartition>>> byNode(Collection<String> topics) {
+        Map<Integer, List<MirrorPartition>> byNode = new TreeMap<>();
+        return mirror.flow()
+                .inSlices(new LinkedHashSet<>(topics), topic -> assign(partitionsOf(topic), byNode))
+                .thenApply(assigned -> {
+                    partitionsMax = Math.max(
+                            partitionsMax,
+                            byNode.values().stream().mapToInt(List::size).sum());
+                    return byNode;
+                });
     }
 
     /** @param alsoNodes get the request even if they lead none of the partitions */
     private <T> CompletableFuture<List<Response<T>>> call(
-            List<MirrorPartition> partitions,
+            Map<Integer, List<MirrorPartition>> byNode,
             List<Integer> alsoNodes,
             long timeoutMs,
             BiFunction<LeaderCalls, List<MirrorPartition>, CompletionStage<T>> request) {
-        Map<Integer, List<MirrorPartition>> byNode = new TreeMap<>();
-        alsoNodes.forEach(node -> byNode.put(node, new ArrayList<>()));
-        partitions.forEach(id -> byNode.computeIfAbsent(mirror.leadership().leader(id), node -> new ArrayList<>())
-                .add(id));
+        alsoNodes.forEach(node -> byNode.putIfAbsent(node, List.of()));
         if (byNode.isEmpty()) {
             return mirror.flow().on(completedFuture(List.of()));
         }
@@ -248,18 +276,19 @@ public final class PartitionLeaders {
 
     private CompletableFuture<StatusSnapshot> statuses(
             Collection<String> topics, List<Integer> alsoNodes, LongUnaryOperator timeoutMs) {
-        List<MirrorPartition> partitions = partitionsOf(topics);
-        partitionsMax = Math.max(partitionsMax, partitions.size());
-        Moment start = Moment.now(mirror.executor());
-        return call(
-                        partitions,
-                        alsoNodes,
-                        timeoutMs.applyAsLong(STATUS_TIMEOUT_MS + allowanceMs()),
-                        (peer, led) -> clockAheadMs(peer, start)
-                                .thenCombine(
-                                        peer.statuses(topicsOf(led)),
-                                        (aheadMs, statuses) -> statuses.earlierBy(aheadMs)))
-                .thenApply(responses -> merge(responses).earlierBy(-start.clockJumpMs(mirror.executor())));
+        return byNode(topics).thenCompose(byNode -> {
+            Moment start = Moment.now(mirror.executor());
+            return call(
+                            byNode,
+                            alsoNodes,
+                            timeoutMs.applyAsLong(STATUS_TIMEOUT_MS + allowanceMs()),
+                            (peer, led) -> clockAheadMs(peer, start)
+                                    .thenCombine(
+                                            peer.statuses(topicsOf(led)),
+                                            (aheadMs, statuses) -> statuses.earlierBy(aheadMs)))
+                    .thenCompose(this::merge)
+                    .thenApply(statuses -> statuses.earlierBy(-start.clockJumpMs(mirror.executor())));
+        });
     }
 
     /**
@@ -275,29 +304,37 @@ public final class PartitionLeaders {
                         : peerMs - sentAtMs);
     }
 
-    private StatusSnapshot merge(List<Response<StatusSnapshot>> responses) {
-        Map<String, List<PartitionStatus>> byTopic = new HashMap<>();
-        List<Notice> notes = new ArrayList<>();
-        for (Response<StatusSnapshot> response : responses) {
-            Map<MirrorPartition, PartitionStatus> reported = new HashMap<>();
-            if (response.failure() == null) {
-                response.value().all().forEach(status -> reported.put(status.id(), status));
-                if (response.node() != mirror.leadership().self()) {
-                    response.value().notes().forEach(note -> notes.add(note.with(Notice.NODE, response.node())));
-                }
-            }
-            String reason = response.failure() != null
-                    ? response.reason()
-                    : "node " + response.node() + " has become its leader and is loading its state";
-            for (MirrorPartition id : response.partitions()) {
-                byTopic.computeIfAbsent(id.topic(), topic -> new ArrayList<>())
-                        .add(reported.containsKey(id) ? reported.get(id) : PartitionStatus.unknown(id, reason));
-            }
-        }
-        byTopic.values()
-                .forEach(statuses -> statuses.sort(
-                        Comparator.comparingInt(status -> status.id().partition())));
-        return new StatusSnapshot(byTopic, notes);
+    private CompletableFuture<StatusSnapshot> merge(List<Response<StatusSnapshot>> responses) {
+        Map<String, List<PartitionStatus>> byTopic = new TreeMap<>();
+        List<Notice> notes = responses.stream()
+                .filter(response -> response.failure() == null
+                        && response.node() != mirror.leadership().self())
+                .flatMap(response ->
+                        response.value().notes().stream().map(note -> note.with(Notice.NODE, response.node())))
+                .toList();
+        Flow flow = mirror.flow();
+        return flow.each(responses, 1, response -> add(response, byTopic))
+                .thenCompose(added -> flow.inSlices(byTopic.values(), statuses -> statuses.sort(BY_NUMBER)))
+                .thenApply(sorted -> new StatusSnapshot(byTopic, notes));
+    }
+
+    /** Adds a status for each partition about which the node was asked. */
+    private CompletableFuture<Void> add(Response<StatusSnapshot> response, Map<String, List<PartitionStatus>> byTopic) {
+        String reason = response.failure() != null
+                ? response.reason()
+                : "node " + response.node() + " has become its leader and is loading its state";
+        Map<MirrorPartition, PartitionStatus> reported = new HashMap<>();
+        Flow flow = mirror.flow();
+        return flow.inSlices(
+                        response.failure() == null
+                                ? response.value().byTopic().values()
+                                : List.<List<PartitionStatus>>of(),
+                        statuses -> statuses.forEach(status -> reported.put(status.id(), status)))
+                .thenCompose(indexed -> flow.inSlices(
+                        response.partitions(),
+                        id -> byTopic.computeIfAbsent(id.topic(), topic -> new ArrayList<>())
+                                .add(Objects.requireNonNullElseGet(
+                                        reported.get(id), () -> PartitionStatus.unknown(id, reason)))));
     }
 
     /** One for each partition, at a fraction of the cost of {@link #statuses}. */
@@ -343,13 +380,13 @@ public final class PartitionLeaders {
             long timeoutMs, Function<LeaderCalls, CompletionStage<T>> request) {
         List<Integer> nodes = new ArrayList<>(mirror.leadership().otherBrokers());
         nodes.add(mirror.leadership().self());
-        return call(List.of(), nodes, timeoutMs, (peer, led) -> request.apply(peer));
+        return call(new TreeMap<>(), nodes, timeoutMs, (peer, led) -> request.apply(peer));
     }
 
     /** By node, how far its wall clock is ahead of this node's, rounded down. It omits the brokers that do not respond. */
     public CompletableFuture<Map<Integer, Long>> clocksAhead() {
         return call(
-                        List.of(),
+                        new TreeMap<>(),
                         mirror.leadership().otherBrokers(),
                         STATUS_TIMEOUT_MS,
                         (peer, led) -> peer.clockMs()
@@ -360,10 +397,9 @@ public final class PartitionLeaders {
     }
 
     public CompletableFuture<TotalLag> lag() {
-        return call(
-                        partitionsOf(mirror.topicNames()),
-                        STATUS_TIMEOUT_MS + allowanceMs(),
-                        (peer, led) -> peer.lag(topicsOf(led)))
+        return byNode(mirror.topicNames())
+                .thenCompose(byNode -> call(
+                        byNode, List.of(), STATUS_TIMEOUT_MS + allowanceMs(), (peer, led) -> peer.lag(topicsOf(led))))
                 .thenApply(responses -> responses.stream()
                         .map(response -> (response.failure() == null ? response.value() : TotalLag.NONE)
                                 .expecting(response.partitions().size()))
@@ -372,7 +408,7 @@ public final class PartitionLeaders {
 
     /** Sends a request to the topic's leaders without waiting for them. It can be lost, so the caller must repeat it. */
     public void send(String topic, Function<LeaderCalls, CompletionStage<Void>> request) {
-        call(partitionsOf(List.of(topic)), STATUS_TIMEOUT_MS, (peer, led) -> request.apply(peer));
+        call(partitionsOf(topic), STATUS_TIMEOUT_MS, (peer, led) -> request.apply(peer));
     }
 
     /** Sends a request to all brokers, and ignores failures. It only hastens what a node also does when its metadata changes. */

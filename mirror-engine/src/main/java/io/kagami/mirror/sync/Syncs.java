@@ -151,11 +151,7 @@ public final class Syncs {
 
     /** Makes {@link #report} and {@link #differences} reflect commits on the destination since the last round. */
     public CompletableFuture<Void> compareGroups() {
-        return mirror.flow()
-                .within(
-                        COMPARE_MS,
-                        comparison.compare(activeTopics(), row -> {}).thenApply(complete -> null),
-                        null);
+        return mirror.flow().within(COMPARE_MS, comparison.update(this::activeTopics), null);
     }
 
     /** Reads the topic's group offsets for its receipt, and updates its {@link #differences}. */
@@ -241,6 +237,11 @@ public final class Syncs {
     /** The groups that had an offset for any of the topics when the source was last read. */
     public Set<String> groupsOf(Collection<String> topics) {
         return synced.groupsOf(topics);
+    }
+
+    /** Whether {@link #groupsOf} has any, at a fraction of its cost. */
+    public boolean hasGroups(Collection<String> topics) {
+        return synced.hasGroups(topics);
     }
 
     public QuotaSync quotas() {

@@ -1,10 +1,13 @@
 package io.kagami.mirror.loop;
 
+import static io.kagami.mirror.Ports.port;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -28,12 +31,70 @@ class FlowTest {
         List<Integer> items = items(3 * Flow.SLICE_ITEMS + 1);
         List<Integer> seen = new ArrayList<>();
         CompletableFuture<Void> all = flow.inSlices(items, done::add);
-        loop.post(() -> seen.add(done.size()));
-        assertThat(done).isEmpty();
+        int inCall = done.size();
+        loop.post(() -> seen.add(done.size() - inCall));
+        assertThat(inCall).isEqualTo(Flow.SLICE_ITEMS);
+
         loop.run(0);
         assertThat(seen).containsExactly(Flow.SLICE_ITEMS);
         assertThat(all).isCompleted();
         assertThat(done).isEqualTo(items);
+    }
+
+    /** Its clock advances only where a test says so, also within a task. */
+    private Flow withClock(AtomicLong nowMs) {
+        return new Flow(port(
+                MirrorExecutor.class,
+                Map.of(
+                        "elapsedMs", any -> nowMs.get(),
+                        "post", arguments -> loop.after(0, (Runnable) arguments[0]))));
+    }
+
+    /** How many items are done in each of the tasks that have any, while another task takes this long between them. */
+    private List<Integer> sliceSizes(int items, long itemMs, long otherMs) {
+        AtomicLong nowMs = new AtomicLong();
+        List<Integer> sizes = new ArrayList<>();
+        CompletableFuture<Void> all = withClock(nowMs).inSlices(items(items), item -> {
+            done.add(item);
+            nowMs.addAndGet(itemMs);
+        });
+        flow.iterate(false, ended -> ended, running -> {
+            if (!done.isEmpty()) {
+                sizes.add(done.size());
+            }
+            done.clear();
+            nowMs.addAndGet(otherMs);
+            return CompletableFuture.completedFuture(all.isDone());
+        });
+        loop.run(0);
+        return sizes;
+    }
+
+    @Test
+    void costlyItemsEndASliceEarly() {
+        assertThat(sliceSizes(4, Flow.SLICE_MS, 0)).containsExactly(1, 1, 1, 1);
+    }
+
+    @Test
+    void slicesGrowWithTheirWaitUpToALimit() {
+        int largest = Flow.SLICES_JOINED_MAX * Flow.SLICE_ITEMS;
+        assertThat(sliceSizes(7 * Flow.SLICE_ITEMS, 0, 3 * Flow.WAIT_MS_PER_SLICE))
+                .containsExactly(Flow.SLICE_ITEMS, 3 * Flow.SLICE_ITEMS, 3 * Flow.SLICE_ITEMS);
+        assertThat(sliceSizes(Flow.SLICE_ITEMS + largest + 1, 0, 60_000)).containsExactly(Flow.SLICE_ITEMS, largest, 1);
+    }
+
+    @Test
+    void noTaskStartsAfterTheDeadline() {
+        CompletableFuture<?> all = flow.eachWithin(250, CompletableFuture.completedFuture(items(10)), 1, item -> {
+            done.add(item);
+            return flow.delay(100);
+        });
+        loop.run(249);
+        assertThat(all).isNotDone();
+        loop.run(1);
+        assertThat(all).isCompleted();
+        loop.run(1_000);
+        assertThat(done).containsExactly(0, 1, 2);
     }
 
     @Test

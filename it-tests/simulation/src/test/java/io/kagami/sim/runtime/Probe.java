@@ -12,6 +12,9 @@ public enum Probe {
     BACKLOG_APPEND("log/SegmentedLog", "appendUncached"),
     RECENT_READ("log/RecentAppends", "read"),
     SEGMENT_REOPEN("log/segment/SegmentFiles", "reopen"),
+    MIRROR_TASK("mirror/loop/MirrorLoop", "run"),
+    PARTITION_STATUS("mirror/runtime/leader/PartitionLifecycle", "status"),
+    SYNCED_OFFSET("mirror/sync/offsets/SyncedGroups", "get"),
     REGISTRATION("broker/server/ClusterMember", "register"),
     /** A round has its own thread, so this watcher may wait. */
     BACKUP_STEP("broker/bucket/round/Round", "step"),

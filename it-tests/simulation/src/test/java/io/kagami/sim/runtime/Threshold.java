@@ -3,6 +3,7 @@ package io.kagami.sim.runtime;
 /** An {@code int} constant of the product that a simulation is too small to reach, and that a seed can {@linkplain Hooks#lower lower}. */
 public enum Threshold {
     JOURNAL_LOGS_MIN("log/OffsetFiles", "store"),
+    SLICE_ITEMS("mirror/loop/Flow", "slice"),
     BACKLOG_BYTES_MIN("broker/partition/SpaceGate", "appendMirrored|replicate"),
     SMALL_BYTES("broker/bucket/offload/EvictionPlan", "<init>"),
     ARENA_BYTES("log/disk/AlignedBuffers", "grow"),
@@ -23,6 +24,6 @@ public enum Threshold {
 
     /** Those that matter without a bucket. */
     public static Threshold[] common() {
-        return new Threshold[] {JOURNAL_LOGS_MIN, BACKLOG_BYTES_MIN, ARENA_BYTES};
+        return new Threshold[] {JOURNAL_LOGS_MIN, BACKLOG_BYTES_MIN, ARENA_BYTES, SLICE_ITEMS};
     }
 }

@@ -21,6 +21,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /**
  * Remembers what the leaders and the group sync have reported, because their successors cannot ask a source that is down. It fills only the figures that
@@ -96,26 +99,28 @@ public final class LagMemory {
     }
 
     public void observe(StatusSnapshot statuses) {
+        observe(statuses.all());
+    }
+
+    private void observe(Stream<PartitionStatus> parts) {
         long fromWallMs = nowMs() - mirror.executor().nowMs();
-        statuses.all()
-                .filter(part -> part.state() != null && isActive(part.id()))
-                .forEach(part -> {
-                    SourceEnd end = part.fetch().sourceEnd();
-                    // Until its first alignment, a log can have records that were written here.
-                    boolean unrelated = part.phase() == Phase.STOPPED || Lifecycle.neverAligned(part.state());
-                    samples.put(
-                            part.id(),
-                            unrelated
-                                    ? LagSample.UNKNOWN
-                                    : withRate(
-                                            part.id(),
-                                            sample(part.id())
-                                                    .observe(
-                                                            end.offset(),
-                                                            shift(end.measuredAtMs(), fromWallMs),
-                                                            part.fetch().mirroredEnd(),
-                                                            shift(part.lastCompleteAtMs(), fromWallMs))));
-                });
+        parts.filter(part -> part.state() != null && isActive(part.id())).forEach(part -> {
+            SourceEnd end = part.fetch().sourceEnd();
+            // Until its first alignment, a log can have records that were written here.
+            boolean unrelated = part.phase() == Phase.STOPPED || Lifecycle.neverAligned(part.state());
+            samples.put(
+                    part.id(),
+                    unrelated
+                            ? LagSample.UNKNOWN
+                            : withRate(
+                                    part.id(),
+                                    sample(part.id())
+                                            .observe(
+                                                    end.offset(),
+                                                    shift(end.measuredAtMs(), fromWallMs),
+                                                    part.fetch().mirroredEnd(),
+                                                    shift(part.lastCompleteAtMs(), fromWallMs))));
+        });
     }
 
     private LagSample withRate(MirrorPartition id, LagSample next) {
@@ -165,6 +170,19 @@ public final class LagMemory {
                 .forEach((topic, parts) ->
                         filled.put(topic, parts.stream().map(this::recall).toList()));
         return new StatusSnapshot(filled, statuses.notes());
+    }
+
+    /** Observes and recalls, for a report. */
+    public CompletableFuture<StatusSnapshot> complete(StatusSnapshot statuses) {
+        Map<String, List<PartitionStatus>> filled = new TreeMap<>();
+        return mirror.flow()
+                .inSlices(statuses.byTopic().entrySet(), topic -> {
+                    observe(topic.getValue().stream());
+                    filled.put(
+                            topic.getKey(),
+                            topic.getValue().stream().map(this::recall).toList());
+                })
+                .thenApply(recalled -> new StatusSnapshot(filled, statuses.notes()));
     }
 
     private PartitionStatus recall(PartitionStatus part) {

@@ -154,7 +154,7 @@ public final class OffsetMap<K, T, V> extends PackedMap<K, V> {
     }
 
     public Stream<Map.Entry<K, V>> ofTopic(T topic) {
-        return ofTopics(Set.of(topic));
+        return hasTopic(topic) ? ofTopics(Set.of(topic)) : Stream.empty();
     }
 
     /** Gives one key of each row, and a copy of the row. */

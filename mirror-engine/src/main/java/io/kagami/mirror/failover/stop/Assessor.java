@@ -194,7 +194,6 @@ public final class Assessor {
             List<LocalTopic> topics, StatusSnapshot statuses, FailoverOptions options) {
         return this.<Assessment>assess(topics, statuses, options, CompletableFuture::completedFuture)
                 .thenCompose(assessment -> {
-                    Map<String, Notice> stalls = options.drains() ? Map.of() : stalls(assessment.names(), statuses);
                     CompletableFuture<CoveredOffsets.Preview> offsets = options.drains()
                                     || assessment.cut() != null
                                     || assessment.admitted().isEmpty()
@@ -202,24 +201,28 @@ public final class Assessor {
                             : syncs.covered()
                                     .preview(
                                             assessment.admitted(),
+                                            statuses,
                                             options.keepsLatestOffsets(),
                                             cuts.offsetLimit(assessment.admitted()));
-                    return offsets.thenApply(preview -> new Forecast(assessment, stalls, preview));
+                    return offsets.thenCompose(
+                            preview -> stalls(options.drains() ? List.of() : assessment.names(), statuses)
+                                    .thenApply(stalls -> new Forecast(assessment, stalls, preview)));
                 });
     }
 
-    private Map<String, Notice> stalls(List<String> topics, StatusSnapshot statuses) {
+    private CompletableFuture<Map<String, Notice>> stalls(List<String> topics, StatusSnapshot statuses) {
         Optional<String> general = mirror.cluster()
                 .quorumProblem()
                 .map(problem -> "the metadata quorum has no leader")
                 .or(() -> unavailable(mirror.cluster().unavailableStores()));
         Map<String, Notice> stalls = new TreeMap<>();
-        for (String topic : topics) {
-            general.or(() -> StopRules.obstacle(statuses.of(topic)))
-                    .or(() -> unavailable(mirror.cluster().unavailablePartitions(topic)))
-                    .ifPresent(reason -> stalls.put(topic, StatusCode.STOP_BLOCKED.of(reason)));
-        }
-        return stalls;
+        return mirror.flow()
+                .inSlices(
+                        topics,
+                        topic -> general.or(() -> StopRules.obstacle(statuses.of(topic)))
+                                .or(() -> unavailable(mirror.cluster().unavailablePartitions(topic)))
+                                .ifPresent(reason -> stalls.put(topic, StatusCode.STOP_BLOCKED.of(reason))))
+                .thenApply(searched -> stalls);
     }
 
     private static Optional<String> unavailable(List<String> partitions) {
@@ -248,9 +251,7 @@ public final class Assessor {
         for (Notice notice : syncs.differences(topic.name())) {
             if (!notice.is(StatusCode.OFFSETS_OUTDATED) && !notice.is(StatusCode.OFFSETS_NOT_SYNCED)) {
                 differences.add(notice);
-            } else if (!atCut
-                    && syncAgeMs(topic.name()) < 0
-                    && syncs.groupsOf(List.of(topic.name())).isEmpty()) {
+            } else if (!atCut && syncAgeMs(topic.name()) < 0 && !syncs.hasGroups(List.of(topic.name()))) {
                 // A group whose offsets were never synced starts where its auto.offset.reset says.
                 differences.add(Consequence.SKIPS.mark(notice));
             } else if (!atCut && !sourceSilent) {
@@ -312,36 +313,54 @@ public final class Assessor {
     }
 
     /** The age of the oldest offsets that the topics' groups get in the stored failover; -1 if it is unknown, null if there is no topic or no group is selected. */
-    public Long offsetsAgeMs(List<LocalTopic> topics) {
+    public CompletableFuture<Long> offsetsAgeMs(List<LocalTopic> topics) {
+        OffsetsAge age = new OffsetsAge(storedAgeMs());
+        return mirror.flow().inSlices(topics, age::add).thenApply(added -> age.ms());
+    }
+
+    private Function<LocalTopic, Optional<Long>> storedAgeMs() {
         FailoverChoice.Mode mode = mirror.config().failover().mode();
         CutStatus cut = mode == null || mode == FailoverChoice.Mode.CONSISTENT ? cuts.status() : null;
         if (cut != null && cut.isProven()) {
-            return offsetsAgeMs(
-                    topics,
-                    topic -> cuts.includes(topic) ? Optional.of(cuts.offsetsAgeMs(cut.ageMs())) : Optional.empty());
+            return topic -> cuts.includes(topic) ? Optional.of(cuts.offsetsAgeMs(cut.ageMs())) : Optional.empty();
         }
-        return offsetsAgeMs(
-                topics, mode == FailoverChoice.Mode.LATEST ? topic -> Optional.empty() : syncs.covered()::ageMs);
+        return mode == FailoverChoice.Mode.LATEST ? topic -> Optional.empty() : syncs.covered()::ageMs;
     }
 
     /** @param coveredAgeMs empty if the topic's groups keep their latest offsets */
-    Long offsetsAgeMs(List<LocalTopic> topics, Function<LocalTopic, Optional<Long>> coveredAgeMs) {
-        if (topics.isEmpty() || mirror.config().syncs().groups().isEmpty()) {
-            return null;
+    Long offsetsAgeMs(LocalTopic topic, Function<LocalTopic, Optional<Long>> coveredAgeMs) {
+        OffsetsAge age = new OffsetsAge(coveredAgeMs);
+        age.add(topic);
+        return age.ms();
+    }
+
+    /** The topics without groups count only if there is no other. */
+    private final class OffsetsAge {
+        private final Function<LocalTopic, Optional<Long>> coveredAgeMs;
+        private final LongSummaryStatistics read = new LongSummaryStatistics();
+        private final LongSummaryStatistics unread = new LongSummaryStatistics();
+
+        OffsetsAge(Function<LocalTopic, Optional<Long>> coveredAgeMs) {
+            this.coveredAgeMs = coveredAgeMs;
         }
-        LongSummaryStatistics read = new LongSummaryStatistics();
-        LongSummaryStatistics unread = new LongSummaryStatistics();
-        for (LocalTopic topic : topics) {
-            long ageMs = coveredAgeMs.apply(topic).orElseGet(() -> syncAgeMs(topic.name()));
-            (isUnread(topic) ? unread : read).accept(ageMs);
+
+        void add(LocalTopic topic) {
+            (isUnread(topic) ? unread : read)
+                    .accept(coveredAgeMs.apply(topic).orElseGet(() -> syncAgeMs(topic.name())));
         }
-        return read.getMin() < 0 || unread.getMin() < 0 ? -1 : (read.getCount() > 0 ? read : unread).getMax();
+
+        Long ms() {
+            if (read.getCount() + unread.getCount() == 0
+                    || mirror.config().syncs().groups().isEmpty()) {
+                return null;
+            }
+            return read.getMin() < 0 || unread.getMin() < 0 ? -1 : (read.getCount() > 0 ? read : unread).getMax();
+        }
     }
 
     /** Whether the last sync of the topic has found no group with an offset for it. */
     boolean isUnread(LocalTopic topic) {
-        return !syncs.awaitsOffsets(topic.name())
-                && syncs.groupsOf(List.of(topic.name())).isEmpty();
+        return !syncs.awaitsOffsets(topic.name()) && !syncs.hasGroups(List.of(topic.name()));
     }
 
     long syncAgeMs(String topic) {

@@ -295,11 +295,13 @@ public final class Receipts {
                 }
             }
         }
-        return mirror.ledger().entries(keys).thenApply(entries -> entries.stream()
-                .collect(Collectors.toMap(
-                        entry -> new PartitionName(entry.topic(), entry.partition()),
-                        entry -> new Receipt.Truncated(
-                                entry.lastOffset() - entry.firstOffset() + 1, entry.salvaged() != null))));
+        return mirror.ledger()
+                .entries(keys)
+                .thenApply(entries -> entries.stream()
+                        .collect(Collectors.toMap(
+                                entry -> new PartitionName(entry.topic(), entry.partition()),
+                                entry -> new Receipt.Truncated(
+                                        entry.lastOffset() - entry.firstOffset() + 1, entry.salvaged() != null))));
     }
 
     /** Returns the topics that are ready, and leaves the others to a later attempt. */
@@ -468,7 +470,7 @@ public final class Receipts {
                         partitions,
                         cut,
                         cut == null
-                                ? assessor.offsetsAgeMs(List.of(topic), syncs.covered()::ageMs)
+                                ? assessor.offsetsAgeMs(topic, syncs.covered()::ageMs)
                                 : Long.valueOf(assessor.cuts().offsetsAgeMs(cut.ageMs()))),
                 groups.bytes() + topic.partitions() * PARTITION_BYTES);
     }

@@ -365,7 +365,7 @@ final class StopDryRun {
         facts.addAll(findings.values());
         Long offsetsAgeMs = cut == null
                 ? assessor.offsetsAgeMs(
-                        List.of(topic),
+                        topic,
                         each -> Optional.ofNullable(forecast.offsets().agesMs().get(each.name())))
                 : Long.valueOf(assessor.cuts().offsetsAgeMs(cut.ageMs()));
         if (offsetsAgeMs != null && !drain) {

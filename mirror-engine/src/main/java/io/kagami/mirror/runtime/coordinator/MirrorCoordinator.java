@@ -360,7 +360,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         CompletionStage<Void> counted = mirror.ledger().refreshCount(mirror.name());
         CompletableFuture<Void> compared = withPartitions ? syncs.compareGroups() : completedFuture(null);
         return compared.thenCompose(done -> leaders.statusesOfAllBrokers(mirror.topicNames()))
-                .thenCompose(statuses -> Stages.map(
+                .thenCompose(statuses -> Stages.branch(
                         mirror.flow().resume(counted), done -> description(statuses, withPartitions), failure -> {
                             List<Notice> notes = new ArrayList<>(statuses.notes());
                             notes.add(StatusCode.LEDGER_UNREADABLE.of(Texts.reason(failure)));
@@ -390,24 +390,25 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         return leaders.lag();
     }
 
-    private MirrorDescription description(StatusSnapshot statuses, boolean withPartitions) {
-        lags.observe(statuses);
-        return descriptions.of(
-                lags.recall(statuses),
-                withPartitions,
-                Stream.of(
-                                tailWatch.notes(),
-                                starter.notes(),
-                                discovery.notes(),
-                                undos.notes(),
-                                ForwardCommand.laterTopics(mirror.cluster().topicsOf(mirror.name())),
-                                pushes.notes(mirror.pushes().of(mirror.name())))
-                        .flatMap(List::stream)
-                        .toList(),
-                syncs.held(),
-                Stream.of(syncs.report().stream(), syncs.quotas().report().stream(), drains())
-                        .flatMap(reports -> reports)
-                        .toList());
+    private CompletableFuture<MirrorDescription> description(StatusSnapshot statuses, boolean withPartitions) {
+        return lags.complete(statuses)
+                .thenCompose(known -> descriptions.of(
+                        known,
+                        withPartitions,
+                        Stream.of(
+                                        tailWatch.notes(),
+                                        starter.notes(),
+                                        discovery.notes(),
+                                        undos.notes(),
+                                        ForwardCommand.laterTopics(
+                                                mirror.cluster().topicsOf(mirror.name())),
+                                        pushes.notes(mirror.pushes().of(mirror.name())))
+                                .flatMap(List::stream)
+                                .toList(),
+                        syncs.held(),
+                        Stream.of(syncs.report().stream(), syncs.quotas().report().stream(), drains())
+                                .flatMap(reports -> reports)
+                                .toList()));
     }
 
     @Override

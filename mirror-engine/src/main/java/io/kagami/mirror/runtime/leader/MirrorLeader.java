@@ -316,15 +316,16 @@ public final class MirrorLeader implements LeaderCalls {
 
     @Override
     public CompletionStage<StatusSnapshot> statuses(List<String> topics) {
-        Map<String, List<PartitionStatus>> byTopic = new HashMap<>();
-        for (String topic : topics) {
-            byTopic.put(
-                    topic,
-                    partitions.of(topic).stream()
-                            .map(PartitionLifecycle::status)
-                            .toList());
-        }
-        return CompletableFuture.completedFuture(new StatusSnapshot(byTopic, notes()));
+        Map<String, List<PartitionStatus>> byTopic = new TreeMap<>();
+        return mirror.flow()
+                .inSlices(
+                        topics,
+                        topic -> byTopic.put(
+                                topic,
+                                partitions.of(topic).stream()
+                                        .map(PartitionLifecycle::status)
+                                        .toList()))
+                .thenApply(read -> new StatusSnapshot(byTopic, notes()));
     }
 
     @Override

@@ -31,6 +31,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -224,7 +225,7 @@ public final class GroupConfigSync {
     /** The source's values that are not in effect for the groups of these topics. They are stored, so this does not need the source. */
     public List<Notice> differences(Collection<String> topics) {
         List<String> differences = new ArrayList<>();
-        for (String group : groupsOf(topics, each -> local().get(each).mirror() != null && isSelected(each))) {
+        for (String group : groupsOf(topics, each -> differs(local().get(each)) && isSelected(each))) {
             LocalGroupConfigs.Stored stored = local().get(group);
             stored.synced().forEach((key, value) -> {
                 if (!value.equals(stored.overrides().get(key))) {
@@ -233,6 +234,11 @@ public final class GroupConfigSync {
             });
         }
         return notice(StatusCode.GROUP_CONFIGS_DIFFER, differences);
+    }
+
+    private static boolean differs(LocalGroupConfigs.Stored stored) {
+        return stored.mirror() != null
+                && !stored.overrides().entrySet().containsAll(stored.synced().entrySet());
     }
 
     /** The groups of these topics whose last sync failed. A denial counts only if it can make a share group deliver aborted records. */
@@ -256,13 +262,10 @@ public final class GroupConfigSync {
     }
 
     public List<Notice> deadLetterQueues(Collection<String> topics) {
-        Set<String> groups = new HashSet<>();
-        synced.forEachPresent(topics, key -> {
-            if (synced.isStored(deadLetters(key)) && isSelected(key.group())) {
-                groups.add(key.group());
-            }
-        });
-        return UnsupportedGroups.deadLetterQueues(groups);
+        return UnsupportedGroups.deadLetterQueues(synced.notes(topics, GroupFact.DeadLetters.class)
+                .map(GroupFact.DeadLetters::group)
+                .filter(this::isSelected)
+                .collect(Collectors.toSet()));
     }
 
     /** One notice for all groups whose configs the mirror's principal may not read. */
@@ -276,7 +279,11 @@ public final class GroupConfigSync {
     public List<Notice> localChoices(Collection<String> topics) {
         List<String> overridden = new ArrayList<>();
         for (String group : groupsOf(
-                topics, each -> requested.contains(each) && !denied.contains(each) && !failures.containsKey(each))) {
+                topics,
+                each -> !local().get(each).overrides().isEmpty()
+                        && requested.contains(each)
+                        && !denied.contains(each)
+                        && !failures.containsKey(each))) {
             LocalGroupConfigs.Stored stored = local().get(group);
             stored.overrides().forEach((key, value) -> {
                 if (!stored.synced().containsKey(key) && !value.equals(sourceDefaults.getOrDefault(key, value))) {
@@ -316,9 +323,7 @@ public final class GroupConfigSync {
 
     /** The groups that had an offset for one of the topics when the source was last read. */
     private Set<String> groupsOf(Collection<String> topics, Predicate<String> filter) {
-        Set<String> groups = synced.groupsOf(topics);
-        groups.removeIf(filter.negate());
-        return new TreeSet<>(groups);
+        return new TreeSet<>(synced.groupsOf(topics, filter));
     }
 
     private LocalGroupConfigs local() {

@@ -166,7 +166,15 @@ public final class SyncRounds {
     }
 
     /** Includes the partitions that the mirror has created since the last survey, as far as their end offsets are known. */
-    private SyncRound withCreated(SyncRound round, List<TopicProgress> topics) {
+    private SyncRound withCreated(SyncRound round, List<TopicProgress> all) {
+        List<TopicProgress> topics = all.stream()
+                .filter(topic ->
+                        round.ends().getOrDefault(topic.id(), List.of()).size()
+                                < topic.partitions().size())
+                .toList();
+        if (topics.isEmpty()) {
+            return round;
+        }
         Map<Uuid, List<End>> ends = new HashMap<>(round.ends());
         Map<PartitionName, End> absent = new HashMap<>(round.absent());
         for (TopicProgress topic : topics) {
@@ -308,17 +316,22 @@ public final class SyncRounds {
     }
 
     private static SyncRound excuse(SyncRound round, List<TopicProgress> topics, Excuse excuse) {
-        Map<Uuid, List<End>> ends = new HashMap<>(round.ends());
+        Map<Uuid, List<End>> changed = new HashMap<>();
         for (TopicProgress topic : topics) {
-            List<End> changed = new ArrayList<>(ends.getOrDefault(topic.id(), List.of()));
-            for (int i = 0; i < Math.min(changed.size(), topic.partitions().size()); i++) {
+            List<End> known = round.ends().getOrDefault(topic.id(), List.of());
+            for (int i = 0; i < Math.min(known.size(), topic.partitions().size()); i++) {
                 Progress now = topic.partitions().get(i);
                 if (round.waitsFor(topic.id(), i, now)) {
-                    changed.set(i, changed.get(i).excused(excuse.of(topic.id(), i, now)));
-                    ends.put(topic.id(), changed);
+                    changed.computeIfAbsent(topic.id(), id -> new ArrayList<>(known))
+                            .set(i, known.get(i).excused(excuse.of(topic.id(), i, now)));
                 }
             }
         }
+        if (changed.isEmpty()) {
+            return round;
+        }
+        Map<Uuid, List<End>> ends = new HashMap<>(round.ends());
+        ends.putAll(changed);
         return round.with(ends, round.absent());
     }
 }

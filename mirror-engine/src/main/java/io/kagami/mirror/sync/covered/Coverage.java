@@ -260,30 +260,39 @@ public final class Coverage implements GroupSync.Listener {
     }
 
     CompletableFuture<StatusSnapshot> statuses() {
-        return leaders.statuses(mirror.cluster().topicsOf(mirror.name()).stream()
+        return leaders.statuses(mirrored());
+    }
+
+    /** Reads them only if the known ones lack a topic. */
+    CompletableFuture<StatusSnapshot> statuses(StatusSnapshot known) {
+        return known.byTopic().keySet().containsAll(mirrored()) ? CompletableFuture.completedFuture(known) : statuses();
+    }
+
+    private List<String> mirrored() {
+        return mirror.cluster().topicsOf(mirror.name()).stream()
                 .filter(topic -> topic.role().isMirrored())
                 .map(LocalTopic::name)
-                .toList());
+                .toList();
     }
 
     /** A stop aborts the open transactions, so the status of a stopped topic says nothing about what was mirrored. */
     List<TopicProgress> progress(StatusSnapshot statuses) {
-        List<TopicProgress> progress = new ArrayList<>();
-        for (LocalTopic topic : topics()) {
-            List<Progress> partitions = new ArrayList<>(Collections.nCopies(topic.partitions(), Progress.UNKNOWN));
-            if (topic.role().isMirrored()) {
-                statuses.of(topic.name()).stream()
-                        .filter(part -> part.id().topicId().equals(topic.topicId()))
-                        .forEach(part -> partitions.set(part.id().partition(), progress(topic, part)));
-            } else {
-                store.choice(topic.topicId())
-                        .ifPresent(choice -> IntStream.range(0, topic.partitions())
-                                .forEach(i ->
-                                        partitions.set(i, Progress.halted(choice.stableOffset(i), Shortfall.STOPPED))));
-            }
-            progress.add(new TopicProgress(topic.topicId(), topic.name(), partitions));
+        return topics().stream().map(topic -> progress(topic, statuses)).toList();
+    }
+
+    TopicProgress progress(LocalTopic topic, StatusSnapshot statuses) {
+        List<Progress> partitions = new ArrayList<>(Collections.nCopies(topic.partitions(), Progress.UNKNOWN));
+        if (topic.role().isMirrored()) {
+            statuses.of(topic.name()).stream()
+                    .filter(part -> part.id().topicId().equals(topic.topicId()))
+                    .forEach(part -> partitions.set(part.id().partition(), progress(topic, part)));
+        } else {
+            store.choice(topic.topicId())
+                    .ifPresent(choice -> IntStream.range(0, topic.partitions())
+                            .forEach(i ->
+                                    partitions.set(i, Progress.halted(choice.stableOffset(i), Shortfall.STOPPED))));
         }
-        return progress;
+        return new TopicProgress(topic.topicId(), topic.name(), partitions);
     }
 
     private Progress progress(LocalTopic topic, PartitionStatus part) {

@@ -5,6 +5,7 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.cut.core.GroupOffsets;
+import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.ports.SyncedOffsets;
@@ -172,18 +173,34 @@ public final class CoveredOffsets {
         if (store.rounds().isEmpty()) {
             return new HashMap<>();
         }
-        List<TopicProgress> progress = coverage.progress(statuses);
-        Map<Uuid, List<Progress>> byTopic =
-                progress.stream().collect(Collectors.toMap(TopicProgress::id, TopicProgress::partitions));
-        SyncRound covered = store.rounds().observe(progress);
-        SyncRound round = latest ? store.rounds().newest() : covered;
-        String leftOut = Texts.named(
-                round.shortfalls(progress).entrySet().stream()
-                        .map(each -> name(each.getKey(), each.getValue()))
-                        .toList(),
-                name -> name);
+        Chooser chooser = new Chooser(coverage.progress(statuses), latest);
         Map<Uuid, StopChoice> choices = new HashMap<>();
-        for (LocalTopic topic : topics) {
+        topics.forEach(
+                topic -> choices.put(topic.topicId(), chooser.choose(topic, syncAgeMs.applyAsLong(topic.name()))));
+        return choices;
+    }
+
+    /** Has the round that all topics of one failover share. Requires that there is a round. */
+    private final class Chooser {
+        private final Map<Uuid, List<Progress>> byTopic;
+        private final boolean latest;
+        private final SyncRound round;
+        private final String leftOut;
+
+        Chooser(List<TopicProgress> progress, boolean latest) {
+            SyncRound covered = store.rounds().observe(progress);
+            this.byTopic = progress.stream().collect(Collectors.toMap(TopicProgress::id, TopicProgress::partitions));
+            this.latest = latest;
+            this.round = latest ? store.rounds().newest() : covered;
+            this.leftOut = Texts.named(
+                    round.shortfalls(progress).entrySet().stream()
+                            .map(each -> name(each.getKey(), each.getValue()))
+                            .toList(),
+                    name -> name);
+        }
+
+        /** @param ageMs of the topic's latest offsets, or -1 */
+        StopChoice choose(LocalTopic topic, long ageMs) {
             Uuid id = topic.topicId();
             boolean goesBack = !latest
                     && !groups(
@@ -193,22 +210,22 @@ public final class CoveredOffsets {
                                                     history.nearest(round.id()).offset() < last.sourceOffset())
                                             .isPresent())
                             .isEmpty();
-            long ageMs = syncAgeMs.applyAsLong(topic.name());
             List<Progress> partitions = byTopic.getOrDefault(id, List.of());
-            choices.put(
-                    id,
-                    new StopChoice(
-                            topic.desiredIndex(),
-                            round.id(),
-                            latest,
-                            goesBack,
-                            goesBack ? offsetsAtMs(topic, round) : ageMs < 0 ? -1 : clock.getAsLong() - ageMs,
-                            groups(topic, (key, last) -> !synced.isAbsent(key)).isEmpty() ? "" : leftOut,
-                            IntStream.range(0, partitions.size())
-                                    .mapToObj(i -> round.stableOffset(id, i, partitions.get(i)))
-                                    .toList()));
+            return new StopChoice(
+                    topic.desiredIndex(),
+                    round.id(),
+                    latest,
+                    goesBack,
+                    goesBack ? offsetsAtMs(topic, round) : ageMs < 0 ? -1 : clock.getAsLong() - ageMs,
+                    leftOut.isEmpty()
+                                    || groups(topic, (key, last) -> last.state() != SyncedOffset.State.GONE)
+                                            .isEmpty()
+                            ? ""
+                            : leftOut,
+                    IntStream.range(0, partitions.size())
+                            .mapToObj(i -> round.stableOffset(id, i, partitions.get(i)))
+                            .toList());
         }
-        return choices;
     }
 
     /** Without a complete sync of the topic, the time is known only if all its offsets were read after the round. */
@@ -233,38 +250,68 @@ public final class CoveredOffsets {
         return groups;
     }
 
-    public CompletableFuture<Preview> preview(List<LocalTopic> topics, boolean latest, Limit limit) {
+    /** @param known the statuses that the caller has just read, of any topics */
+    public CompletableFuture<Preview> preview(
+            List<LocalTopic> topics, StatusSnapshot known, boolean latest, Limit limit) {
         CompletableFuture<StatusSnapshot> read =
-                store.rounds().isEmpty() ? CompletableFuture.completedFuture(NO_STATUSES) : coverage.statuses();
-        return read.thenApply(statuses -> {
-            Map<Uuid, StopChoice> choices = choices(topics, statuses, latest, topic -> -1);
-            applyLimit(choices, limit);
-            List<Notice> warnings = new ArrayList<>();
-            choices.values().stream().flatMap(CoveredOffsets::leftOut).findAny().ifPresent(warnings::add);
+                store.rounds().isEmpty() ? CompletableFuture.completedFuture(NO_STATUSES) : coverage.statuses(known);
+        return read.thenCompose(statuses -> previewChoices(topics, statuses, latest)
+                .thenCompose(choices -> {
+                    applyLimit(choices, limit);
+                    Set<String> uncovered = new TreeSet<>();
+                    return mirror.flow()
+                            .inSlices(
+                                    topics,
+                                    topic -> uncovered.addAll(uncoveredGroups(
+                                            topic,
+                                            Optional.ofNullable(choices.get(topic.topicId())),
+                                            statuses,
+                                            latest)))
+                            .thenApply(searched -> preview(topics, choices, uncovered));
+                }));
+    }
 
-            Map<String, Long> agesMs = new HashMap<>();
-            Set<String> uncovered = new TreeSet<>();
-            for (LocalTopic topic : topics) {
-                Optional<StopChoice> choice = Optional.ofNullable(choices.get(topic.topicId()));
-                choice.filter(StopChoice::goesBack).ifPresent(back -> agesMs.put(topic.name(), ageMs(back)));
-                Map<Integer, Long> starts = new HashMap<>();
-                statuses.of(topic.name())
-                        .forEach(part ->
-                                part.log().ifPresent(log -> starts.put(part.id().partition(), log.startOffset())));
-                uncovered.addAll(groups(
-                        topic,
-                        (key, last) -> isUncovered(
-                                choice,
-                                key,
-                                last,
-                                latest ? Long.MAX_VALUE : starts.getOrDefault(key.partition(), 0L))));
-            }
-            uncovered(uncovered).forEach(warnings::add);
-            if (!agesMs.isEmpty()) {
-                warnings.add(StatusCode.OFFSETS_GO_BACK.of(Texts.named(new TreeSet<>(agesMs.keySet()), name -> name)));
-            }
-            return new Preview(agesMs, warnings);
-        });
+    /** As {@link #choices}, in slices. */
+    private CompletableFuture<Map<Uuid, StopChoice>> previewChoices(
+            List<LocalTopic> topics, StatusSnapshot statuses, boolean latest) {
+        List<TopicProgress> progress = new ArrayList<>();
+        Map<Uuid, StopChoice> choices = new HashMap<>();
+        Flow flow = mirror.flow();
+        return flow.inSlices(coverage.topics(), topic -> progress.add(coverage.progress(topic, statuses)))
+                .thenCompose(observed -> {
+                    if (store.rounds().isEmpty()) {
+                        return CompletableFuture.completedFuture(null);
+                    }
+                    Chooser chooser = new Chooser(progress, latest);
+                    return flow.inSlices(topics, topic -> choices.put(topic.topicId(), chooser.choose(topic, -1)));
+                })
+                .thenApply(chosen -> choices);
+    }
+
+    private Set<String> uncoveredGroups(
+            LocalTopic topic, Optional<StopChoice> choice, StatusSnapshot statuses, boolean latest) {
+        Map<Integer, Long> starts = new HashMap<>();
+        statuses.of(topic.name())
+                .forEach(
+                        part -> part.log().ifPresent(log -> starts.put(part.id().partition(), log.startOffset())));
+        return groups(
+                topic,
+                (key, last) -> isUncovered(
+                        choice, key, last, latest ? Long.MAX_VALUE : starts.getOrDefault(key.partition(), 0L)));
+    }
+
+    private Preview preview(List<LocalTopic> topics, Map<Uuid, StopChoice> choices, Set<String> uncovered) {
+        Map<String, Long> agesMs = new HashMap<>();
+        topics.forEach(topic -> Optional.ofNullable(choices.get(topic.topicId()))
+                .filter(StopChoice::goesBack)
+                .ifPresent(back -> agesMs.put(topic.name(), ageMs(back))));
+        List<Notice> warnings = new ArrayList<>();
+        choices.values().stream().flatMap(CoveredOffsets::leftOut).findAny().ifPresent(warnings::add);
+        uncovered(uncovered).forEach(warnings::add);
+        if (!agesMs.isEmpty()) {
+            warnings.add(StatusCode.OFFSETS_GO_BACK.of(Texts.named(new TreeSet<>(agesMs.keySet()), name -> name)));
+        }
+        return new Preview(agesMs, warnings);
     }
 
     /** Whether a group that resumes at this offset may skip work, although all partitions have passed the chosen round. */

@@ -42,11 +42,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
-import org.apache.kafka.common.Uuid;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -109,6 +106,11 @@ public final class GroupComparison {
     private final GapOffsets gaps;
     private final OffsetMap<GroupPartition, String, Row> differing = GroupPartition.newMap(WITHOUT_NAMES);
     private final Map<String, String> failures = new HashMap<>();
+    private final Flow flow;
+    private final Flow.Gate updates;
+
+    /** The update that waits for the running one, or null. */
+    private CompletableFuture<Void> nextUpdate;
 
     public GroupComparison(
             MirrorContext mirror, PartitionLeaders leaders, SyncedGroups synced, CoveredOffsets covered) {
@@ -117,6 +119,8 @@ public final class GroupComparison {
         this.mirror = mirror;
         this.synced = synced;
         this.gaps = new GapOffsets(mirror, leaders);
+        this.flow = mirror.flow();
+        this.updates = new Flow.Gate(flow, 1);
     }
 
     private static void write(Fields out, Row row) {
@@ -148,137 +152,179 @@ public final class GroupComparison {
      */
     public CompletableFuture<List<Row>> compare(Collection<LocalTopic> topics) {
         List<Row> rows = new ArrayList<>();
-        return compare(topics, rows::add).thenApply(complete -> complete ? rows : List.of());
+        return new Run(topics, rows).run().thenApply(complete -> complete ? rows : List.of());
     }
 
-    /** As the other, but it gives the offsets to a receiver, and completes with whether those were all. */
-    public CompletableFuture<Boolean> compare(Collection<LocalTopic> topics, Consumer<Row> receiver) {
-        Map<String, Uuid> ids = new HashMap<>();
-        topics.forEach(topic -> ids.put(topic.name(), topic.topicId()));
-        Set<String> forwarded = topics.stream()
-                .filter(topic -> topic.role().isOrWasForwarded())
-                .map(LocalTopic::name)
-                .collect(Collectors.toSet());
-        Function<Throwable, CompletionStage<Boolean>> failed = failure -> {
-            ids.keySet().forEach(topic -> failures.put(topic, Texts.reason(failure)));
-            return completedFuture(false);
-        };
-        Function<Map<String, Standing>, CompletionStage<Boolean>> compare = groups -> leaders.statuses(
-                        needingLogs(ids, groups))
-                .thenCompose(statuses -> gaps.ranges(topics).thenApply(ranges -> {
-                    ids.keySet().forEach(this::forget);
-                    rows(ids, groups, statuses.byPartition(), forwarded, ranges, receiver.andThen(this::remember));
-                    return true;
-                }));
-        return Flow.attempt(() ->
-                        Stages.branch(mirror.flow().on(mirror.groups().standings(ids.keySet())), compare, failed))
-                .exceptionallyCompose(bug -> {
-                    LOG.atError()
-                            .addKeyValue("mirror", mirror.name())
-                            .setCause(Causes.of(bug))
-                            .log("The comparison of group offsets failed");
-                    return failed.apply(bug);
-                });
-    }
-
-    /** Only an offset that differs from the source's is judged by the range of its log. */
-    private Set<String> needingLogs(Map<String, Uuid> ids, Map<String, Standing> groups) {
-        Set<String> topics = new HashSet<>();
-        groups.forEach((group, standing) -> standing.offsets().forEach((at, committed) -> {
-            SyncedOffset last = synced.get(new SyncedOffsets.Key(group, ids.get(at.topic()), at.partition()));
-            if (last != null && last.sourceOffset() != committed.offset()) {
-                topics.add(at.topic());
-            }
-        }));
-        return topics;
-    }
-
-    private void remember(Row row) {
-        if (row.difference() != null) {
-            differing.put(new GroupPartition(row.group(), row.at()), row);
+    /** Only renews {@link #differences}. An update holds all offsets of the destination, so the callers that arrive during one share the next. */
+    public CompletableFuture<Void> update(Supplier<List<LocalTopic>> topics) {
+        if (nextUpdate != null) {
+            return nextUpdate;
         }
+        CompletableFuture<Void> updated = new CompletableFuture<>();
+        nextUpdate = updated;
+        Stages.forward(
+                updates.run(() -> {
+                    nextUpdate = null;
+                    return new Run(topics.get(), null).run().<Void>thenApply(complete -> null);
+                }),
+                updated);
+        return updated;
     }
 
-    private void rows(
-            Map<String, Uuid> ids,
-            Map<String, Standing> groups,
-            Map<PartitionName, PartitionStatus> statuses,
-            Set<String> forwarded,
-            GapOffsets.Ranges ranges,
-            Consumer<Row> receiver) {
-        // By group, the synced offsets that the destination lacks.
-        Map<String, List<PartitionName>> lacking = new HashMap<>();
-        groups.keySet().forEach(group -> lacking.put(group, new ArrayList<>()));
-        ids.forEach((topic, id) -> synced.forEach(id, (key, last) -> {
-            PartitionName at = new PartitionName(topic, key.partition());
-            if (!groups.getOrDefault(key.group(), Standing.NONE).offsets().containsKey(at)) {
-                lacking.computeIfAbsent(key.group(), group -> new ArrayList<>()).add(at);
-            }
-        }));
-        Map<String, StartOffsets> starts = new HashMap<>();
-        ids.keySet()
-                .forEach(topic -> starts.put(
-                        topic, StartOffsets.of(mirror.cluster().configs().overrides(topic))));
-        lacking.forEach((group, unset) -> {
+    /** One comparison. It replaces the differences of each topic only when it has them all. */
+    private final class Run {
+        private final Map<String, LocalTopic> topics = new HashMap<>();
+
+        /** Null if only the differences are wanted. */
+        private final List<Row> rows;
+
+        private final OffsetMap<GroupPartition, String, Row> found = GroupPartition.newMap(WITHOUT_NAMES);
+
+        /** Only an offset that differs from the source's is judged by the range of its log. */
+        private final Set<String> needingLogs = new HashSet<>();
+
+        /** By group, the synced offsets that the destination lacks. */
+        private final Map<String, List<PartitionName>> lacking = new HashMap<>();
+
+        private Map<String, Standing> groups;
+        private Map<PartitionName, PartitionStatus> statuses;
+        private GapOffsets.Ranges ranges;
+
+        Run(Collection<LocalTopic> compared, List<Row> rows) {
+            compared.forEach(topic -> topics.put(topic.name(), topic));
+            this.rows = rows;
+        }
+
+        /** Completes with whether it has compared all offsets. */
+        CompletableFuture<Boolean> run() {
+            return Flow.attempt(() -> Stages.branch(
+                            flow.on(mirror.groups().standings(topics.keySet())), this::compare, this::fail))
+                    .exceptionallyCompose(bug -> {
+                        LOG.atError()
+                                .addKeyValue("mirror", mirror.name())
+                                .setCause(Causes.of(bug))
+                                .log("The comparison of group offsets failed");
+                        return fail(bug);
+                    });
+        }
+
+        private CompletionStage<Boolean> fail(Throwable failure) {
+            topics.keySet().forEach(topic -> failures.put(topic, Texts.reason(failure)));
+            return completedFuture(false);
+        }
+
+        private CompletionStage<Boolean> compare(Map<String, Standing> standings) {
+            groups = standings;
+            return flow.inSlices(groups.keySet(), this::survey)
+                    .thenCompose(surveyed -> leaders.statuses(needingLogs))
+                    .thenAccept(read -> statuses = read.byPartition())
+                    .thenCompose(read -> gaps.ranges(topics.values()))
+                    .thenAccept(read -> ranges = read)
+                    .thenCompose(read -> flow.inSlices(topics.values(), this::findLacking))
+                    .thenCompose(searched -> flow.inSlices(lacking.keySet(), this::judge))
+                    .thenCompose(judged -> flow.inSlices(topics.keySet(), this::publish))
+                    .thenApply(published -> true);
+        }
+
+        private SyncedOffsets.Key key(String group, PartitionName at) {
+            return new SyncedOffsets.Key(group, topics.get(at.topic()).topicId(), at.partition());
+        }
+
+        private void survey(String group) {
+            lacking.put(group, new ArrayList<>());
+            groups.get(group).offsets().forEach((at, committed) -> {
+                SyncedOffset last = synced.get(key(group, at));
+                if (last != null && last.sourceOffset() != committed.offset()) {
+                    needingLogs.add(at.topic());
+                }
+            });
+        }
+
+        private void findLacking(LocalTopic topic) {
+            synced.keys(topic.topicId()).forEach(key -> {
+                PartitionName at = new PartitionName(topic.name(), key.partition());
+                if (!groups.getOrDefault(key.group(), Standing.NONE).offsets().containsKey(at)) {
+                    lacking.computeIfAbsent(key.group(), group -> new ArrayList<>())
+                            .add(at);
+                }
+            });
+        }
+
+        private void judge(String group) {
             Standing standing = groups.getOrDefault(group, Standing.NONE);
-            List<PartitionName> all = new ArrayList<>(standing.offsets().keySet());
-            all.addAll(unset);
             // Once for each group: matching the longest ID takes milliseconds.
             boolean selected = mirror.config().syncs().groups().matches(group);
-            for (PartitionName at : all) {
-                SyncedOffsets.Key key = new SyncedOffsets.Key(group, ids.get(at.topic()), at.partition());
-                SyncedOffset last = synced.get(key);
-                long offset = offsetAfterStop(statuses.get(at), at, standing, last);
-                GroupDifference difference = GroupDifferences.of(
-                        last,
-                        ranges.withoutGap(at, offset),
-                        standing.subscribed().contains(at.topic()));
-                if (difference == GroupDifference.AHEAD
-                        && last.sourceOffset()
-                                < starts.get(at.topic()).leftOut(at.partition()).endOffset()) {
-                    difference = GroupDifference.LEFT_OUT;
-                } else if (forwarded.contains(at.topic())) {
-                    difference = GroupDifferences.ofForwarded(
-                            last,
-                            ranges.withoutGap(at, offset),
-                            standing.subscribed().contains(at.topic()));
-                }
-                long ageMs = synced.ageMs(key);
-                if ((difference == GroupDifference.BEHIND || difference == GroupDifference.CLAMPED)
-                        && covered.target(at.topic(), key)
-                                .filter(target -> ranges.withoutGap(at, offset) >= target.offset())
-                                .isPresent()) {
-                    // The failover has set the group back.
-                    difference = null;
-                    ageMs = mirror.cluster()
-                            .topic(at.topic())
-                            .flatMap(covered::ageMs)
-                            .orElse(-1L);
-                }
-                boolean named = difference != null && selected;
-                if (offset >= 0 || named) {
-                    long startOffset = Optional.ofNullable(statuses.get(at))
-                            .flatMap(PartitionStatus::log)
-                            .map(log -> log.startOffset())
-                            .orElse(Long.MIN_VALUE);
-                    boolean moved = last != null
-                            && GroupRules.hasMoved(
-                                    last,
-                                    ranges.withoutGap(at, offset),
-                                    standing.subscribed().contains(at.topic()),
-                                    startOffset);
-                    receiver.accept(new Row(
-                            group,
-                            at,
-                            offset,
-                            last,
-                            ageMs,
-                            named ? difference : null,
-                            ranges.withoutGap(at, offset) <= startOffset,
-                            moved));
-                }
+            standing.offsets().keySet().forEach(at -> judge(group, at, standing, selected));
+            lacking.get(group).forEach(at -> judge(group, at, standing, selected));
+        }
+
+        private void judge(String group, PartitionName at, Standing standing, boolean selected) {
+            SyncedOffsets.Key key = key(group, at);
+            SyncedOffset last = synced.get(key);
+            long offset = offsetAfterStop(statuses.get(at), at, standing, last);
+            long withoutGap = ranges.withoutGap(at, offset);
+            boolean subscribed = standing.subscribed().contains(at.topic());
+            GroupDifference difference = difference(at, last, withoutGap, subscribed);
+            boolean setBack = (difference == GroupDifference.BEHIND || difference == GroupDifference.CLAMPED)
+                    && covered.target(at.topic(), key)
+                            .filter(target -> withoutGap >= target.offset())
+                            .isPresent();
+            boolean named = difference != null && !setBack && selected;
+            if (!named && (offset < 0 || rows == null)) {
+                return;
             }
-        });
+            long startOffset = Optional.ofNullable(statuses.get(at))
+                    .flatMap(PartitionStatus::log)
+                    .map(log -> log.startOffset())
+                    .orElse(Long.MIN_VALUE);
+            Row row = new Row(
+                    group,
+                    at,
+                    offset,
+                    last,
+                    setBack
+                            ? mirror.cluster()
+                                    .topic(at.topic())
+                                    .flatMap(covered::ageMs)
+                                    .orElse(-1L)
+                            : synced.ageMs(key),
+                    named ? difference : null,
+                    withoutGap <= startOffset,
+                    last != null && GroupRules.hasMoved(last, withoutGap, subscribed, startOffset));
+            if (rows != null) {
+                rows.add(row);
+            }
+            if (named) {
+                found.put(new GroupPartition(group, at), row);
+            }
+        }
+
+        private GroupDifference difference(PartitionName at, SyncedOffset last, long offset, boolean subscribed) {
+            GroupDifference difference = GroupDifferences.of(last, offset, subscribed);
+            if (difference == GroupDifference.AHEAD
+                    && last.sourceOffset()
+                            < StartOffsets.of(mirror.cluster().configs().overrides(at.topic()))
+                                    .leftOut(at.partition())
+                                    .endOffset()) {
+                return GroupDifference.LEFT_OUT;
+            }
+            return topics.get(at.topic()).role().isOrWasForwarded()
+                    ? GroupDifferences.ofForwarded(last, offset, subscribed)
+                    : difference;
+        }
+
+        /** An update leaves a topic that has stopped meanwhile to the comparison for its receipt. */
+        private void publish(String topic) {
+            if (rows == null
+                    && mirror.cluster()
+                            .topic(topic)
+                            .filter(now -> now.role().isStopped())
+                            .isPresent()) {
+                return;
+            }
+            forget(topic);
+            found.ofTopic(topic).forEach(entry -> differing.put(entry.getKey(), entry.getValue()));
+        }
     }
 
     /** A stop advances a clamped offset over the records that have arrived since the sync. For an active topic, this predicts the result. */

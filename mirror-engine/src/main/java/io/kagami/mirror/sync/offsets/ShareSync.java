@@ -90,13 +90,14 @@ final class ShareSync {
                 .flatMap(group -> groups.get(group).shares().entrySet().stream())
                 .filter(row -> !row.getValue().whole())
                 .map(Map.Entry::getKey);
-        return EndOffsets.known(mirror, source, partial).thenCompose(ends -> flow.each(
-                        draining ? shares : List.of(),
-                        GROUPS_AT_ONCE,
-                        group -> prove(group, groups.get(group).shares(), ends, scope, problems))
-                .thenApply(proven -> shares.stream()
-                        .flatMap(group -> settle(group, groups.get(group), ends, scope))
-                        .toList()));
+        return EndOffsets.known(mirror, source, partial)
+                .thenCompose(ends -> flow.each(
+                                draining ? shares : List.of(),
+                                GROUPS_AT_ONCE,
+                                group -> prove(group, groups.get(group).shares(), ends, scope, problems))
+                        .thenApply(proven -> shares.stream()
+                                .flatMap(group -> settle(group, groups.get(group), ends, scope))
+                                .toList()));
     }
 
     /** A lag of 0 that is read after an end offset covers all records below it. While members acknowledge, Kafka's lag can be too low. */
@@ -180,15 +181,10 @@ final class ShareSync {
     /** The counts are stored, so this does not need the source. */
     List<Notice> notices(Collection<String> topics) {
         Map<String, Long> byGroup = new TreeMap<>();
-        for (String name : topics) {
-            mirror.cluster().topic(name).ifPresent(topic -> synced.groupsOf(List.of(name))
-                    .forEach(group -> {
-                        long count = synced.shareRepeats(group, topic.topicId());
-                        if (count > 0 && mirror.config().syncs().groups().matches(group)) {
-                            byGroup.merge(group, count, Long::sum);
-                        }
-                    }));
-        }
+        synced.notes(topics, GroupFact.ShareRepeats.class)
+                .filter(repeats -> repeats.records() > 0
+                        && mirror.config().syncs().groups().matches(repeats.group()))
+                .forEach(repeats -> byGroup.merge(repeats.group(), repeats.records(), Long::sum));
         return source.shares().notices(byGroup);
     }
 }

@@ -3,6 +3,7 @@ package io.kagami.mirror.sync.offsets;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.packed.Codec;
 import io.kagami.mirror.core.packed.OffsetMap;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.sync.core.GroupFact;
 import io.kagami.mirror.sync.offsets.core.SyncedOffset;
@@ -20,6 +21,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
@@ -38,6 +40,9 @@ public final class SyncedGroups {
     /** When each offset was last in sync, counted from {@link #createdAtMs}. The times do not survive a restart. */
     private final OffsetMap<SyncedOffsets.Key, Uuid, Long> index = SyncedOffsets.Key.newMap(Codec.NUMBER);
 
+    /** The keys of the facts that {@link #notes} finds. */
+    private final OffsetMap<SyncedOffsets.Key, Uuid, Boolean> noted = SyncedOffsets.Key.newMap(Codec.MEMBER);
+
     public SyncedGroups(MirrorContext mirror) {
         this.mirror = mirror;
         this.createdAtMs = mirror.executor().elapsedMs();
@@ -47,12 +52,15 @@ public final class SyncedGroups {
     void register(GroupFact fact) {
         if (fact instanceof GroupFact.Offset) {
             index.putIfAbsent(fact.key(), NEVER);
+        } else if (fact instanceof GroupFact.DeadLetters || fact instanceof GroupFact.ShareRepeats) {
+            noted.put(fact.key(), true);
         }
     }
 
     /** Drops the topics that have left the mirror. */
     void retain(Set<Uuid> topicIds) {
         index.removeTopics(id -> !topicIds.contains(id));
+        noted.removeTopics(id -> !topicIds.contains(id));
     }
 
     /** Also those whose offsets are gone from the source, or are about to be stored. */
@@ -85,6 +93,27 @@ public final class SyncedGroups {
         return index.ofTopics(topicIds)
                 .map(entry -> new GroupFact.Offset(entry.getKey(), get(entry.getKey())))
                 .filter(offset -> offset.value() != null);
+    }
+
+    /** Some of them may be about to be stored. */
+    public Stream<SyncedOffsets.Key> keys(Uuid topicId) {
+        return index.ofTopic(topicId).map(Map.Entry::getKey);
+    }
+
+    /** The dead-letter queues or the repeats of the groups that had an offset for these topics when the source was last read. It visits no other group. */
+    public <T extends GroupFact> Stream<T> notes(Collection<String> names, Class<T> type) {
+        return noted.isEmpty()
+                ? Stream.empty()
+                : idsOf(names)
+                        .flatMap(noted::ofTopic)
+                        .map(Map.Entry::getKey)
+                        .filter(this::hasPresentOffset)
+                        .flatMap(key -> find(key, type).stream());
+    }
+
+    private boolean hasPresentOffset(SyncedOffsets.Key row) {
+        return index.row(row.topicId(), row.group()).keySet().stream()
+                .anyMatch(partition -> !isAbsent(new SyncedOffsets.Key(row.group(), row.topicId(), partition)));
     }
 
     /** Empty unless a fact of this type is stored under the key. */
@@ -140,8 +169,12 @@ public final class SyncedGroups {
         return write(
                         rows.stream().filter(this::exists).toList(),
                         keys -> mirror.synced().remove(mirror.name(), keys))
-                .whenComplete((removed, failure) ->
-                        rows.stream().filter(key -> !exists(key)).forEach(index::remove));
+                .whenComplete((removed, failure) -> rows.stream()
+                        .filter(key -> !exists(key))
+                        .forEach(key -> {
+                            index.remove(key);
+                            noted.remove(key);
+                        }));
     }
 
     private boolean exists(SyncedOffsets.Key key) {
@@ -172,11 +205,27 @@ public final class SyncedGroups {
 
     /** The groups that had an offset for any of the topics when the source was last read. */
     public Set<String> groupsOf(Collection<String> names) {
+        return groupsOf(keysOf(names));
+    }
+
+    /** Those of {@link #groupsOf(Collection)} that pass the filter. If it is for several topics and no group passes, no offset is visited. */
+    public Set<String> groupsOf(Collection<String> names, Predicate<String> filter) {
+        Set<String> wanted = (names.size() == 1 ? groupsOf(names) : groups())
+                .stream().filter(filter).collect(Collectors.toCollection(HashSet::new));
+        return names.size() == 1 || wanted.isEmpty()
+                ? wanted
+                : groupsOf(keysOf(names).filter(key -> wanted.contains(key.group())));
+    }
+
+    private Set<String> groupsOf(Stream<SyncedOffsets.Key> keys) {
         Set<String> groups = new HashSet<>();
-        keysOf(names)
-                .filter(key -> !groups.contains(key.group()) && !isAbsent(key))
-                .forEach(key -> groups.add(key.group()));
+        keys.filter(key -> !groups.contains(key.group()) && !isAbsent(key)).forEach(key -> groups.add(key.group()));
         return groups;
+    }
+
+    /** Whether {@link #groupsOf(Collection)} has any. */
+    public boolean hasGroups(Collection<String> names) {
+        return idsOf(names).anyMatch(id -> keys(id).anyMatch(key -> !isAbsent(key)));
     }
 
     /** The offsets of these topics that the source had when it was last read. */
@@ -185,9 +234,12 @@ public final class SyncedGroups {
     }
 
     private Stream<SyncedOffsets.Key> keysOf(Collection<String> names) {
+        return idsOf(names).flatMap(this::keys);
+    }
+
+    private Stream<Uuid> idsOf(Collection<String> names) {
         return names.stream()
                 .flatMap(name -> mirror.cluster().topic(name).stream())
-                .flatMap(topic -> index.ofTopic(topic.topicId()))
-                .map(Map.Entry::getKey);
+                .map(LocalTopic::topicId);
     }
 }

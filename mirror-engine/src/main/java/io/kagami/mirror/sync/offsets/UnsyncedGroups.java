@@ -181,7 +181,7 @@ final class UnsyncedGroups {
                     .removeIf(each -> each.getValue() == Unsupported.STREAMS
                             || withOffsets.stream().allMatch(ofTopic -> ofTopic.contains(each.getKey())));
         }
-        Set<Uuid> ids = idsOf(topics);
+        Set<Uuid> ids = shares.isEmpty() ? Set.of() : idsOf(topics);
         shares.stream()
                 .filter(share -> ids.contains(share.topicId()))
                 .forEach(share -> groups.put(share.group(), Unsupported.SHARE));
@@ -189,6 +189,9 @@ final class UnsyncedGroups {
     }
 
     List<Notice> refused(Collection<String> topics) {
+        if (refused.isEmpty()) {
+            return List.of();
+        }
         SortedSet<String> groups = new TreeSet<>();
         idsOf(topics).stream().filter(this::lacksRoom).forEach(id -> groups.addAll(refused.get(id)));
         groups.removeIf(group -> !mirror.config().syncs().groups().matches(group));

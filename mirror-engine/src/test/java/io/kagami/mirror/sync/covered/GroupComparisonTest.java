@@ -32,8 +32,11 @@ import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -51,7 +54,7 @@ class GroupComparisonTest {
     private final Queue<Runnable> tasks = new ArrayDeque<>();
     private Supplier<Map<String, Standing>> standings;
 
-    private ReceiptOffsets receiptOffsets() {
+    private GroupComparison comparison() {
         MirrorContext mirror = new LeaderContext(
                 "m",
                 new Settings(MirrorConfig.parse(Map.of("bootstrap.servers", "a:1")), EngineOptions.DEFAULT),
@@ -88,22 +91,46 @@ class GroupComparisonTest {
         PartitionLeaders leaders = new PartitionLeaders(mirror, null);
         SyncedGroups synced = new SyncedGroups(mirror);
         CoveredOffsets covered = new CoveredOffsets(mirror, synced, new CoveredStore(mirror), null, () -> 0);
-        return new ReceiptOffsets(new GroupComparison(mirror, leaders, synced, covered)::compare, tasks::add);
+        return new GroupComparison(mirror, leaders, synced, covered);
     }
 
     private List<GroupComparison.Row> read(ReceiptOffsets offsets) {
         CompletableFuture<List<GroupComparison.Row>> rows = offsets.read(TOPIC);
+        runTasks();
+        assertThat(rows).isCompleted();
+        return rows.join();
+    }
+
+    private void runTasks() {
         while (!tasks.isEmpty()) {
             tasks.remove().run();
         }
-        assertThat(rows).isCompleted();
-        return rows.join();
+    }
+
+    @Test
+    void theUpdatesThatArriveDuringOneShareTheNext() {
+        GroupComparison comparison = comparison();
+        AtomicInteger reads = new AtomicInteger();
+        standings = () -> Map.of(
+                "g" + reads.incrementAndGet(),
+                new Standing(Set.of(), Map.of(new PartitionName("t", 0), GroupPosition.consumer(5, -1, ""))));
+        List<CompletableFuture<Void>> updates = Stream.generate(() -> comparison.update(() -> List.of(TOPIC)))
+                .limit(10)
+                .toList();
+        runTasks();
+
+        assertThat(updates).allMatch(CompletableFuture::isDone);
+        assertThat(reads).hasValue(2);
+        assertThat(comparison.differences(List.of("t"), row -> row.group().equals("g1")))
+                .isEmpty();
+        assertThat(comparison.differences(List.of("t"), row -> row.group().equals("g2")))
+                .hasSize(1);
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aComparisonThatThrowsHoldsUpNoReceipt(boolean inALaterTask) {
-        ReceiptOffsets offsets = receiptOffsets();
+        ReceiptOffsets offsets = new ReceiptOffsets(comparison()::compare, tasks::add);
         standings = () -> {
             if (inALaterTask) {
                 return Collections.singletonMap("billing", null);

@@ -234,8 +234,8 @@ class MirrorMutantsTest extends MutantSuite {
                     Scenario.SILENT_LEADER::run,
                     edit(
                             "mirror/peer/PartitionLeaders",
-                            "for (MirrorPartition id : response.partitions()) {",
-                            "for (MirrorPartition id : reported.keySet()) {")),
+                            "response.partitions(), id ->",
+                            "response.failure() == null ? response.partitions() : List.<MirrorPartition>of(), id ->")),
             mutant(
                     "a lifecycle survives a new election",
                     Invariant.PROGRESS,

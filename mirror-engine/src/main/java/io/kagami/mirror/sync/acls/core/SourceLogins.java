@@ -13,6 +13,7 @@ import io.kagami.protocol.security.ClientName;
 import io.kagami.protocol.security.LoginMethod;
 import io.kagami.protocol.status.Notice;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -76,8 +77,15 @@ public record SourceLogins(
     /** The principals that may do something with one of the topics from some host. */
     public static Set<String> granteesOf(Collection<Acl> acls, Collection<String> topics, boolean allowIfNoAcl) {
         AclIndex index = new AclIndex(AclResource.TOPIC, acls);
+        Set<String> possible = new HashSet<>(allowIfNoAcl ? Set.of(Acl.ANY_USER) : Set.of());
+        acls.stream()
+                .filter(acl -> acl.type() == AclResource.TOPIC && !acl.denies())
+                .forEach(acl -> possible.add(acl.principal()));
         Set<String> found = new TreeSet<>();
         for (String topic : topics) {
+            if (found.size() == possible.size()) {
+                break;
+            }
             if (allowIfNoAcl && !index.covers(topic)) {
                 found.add(Acl.ANY_USER);
             }
