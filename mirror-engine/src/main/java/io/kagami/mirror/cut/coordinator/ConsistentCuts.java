@@ -46,6 +46,9 @@ public final class ConsistentCuts {
     /** A forced failover that has not asked for the cut waits no longer for a leader that hangs. */
     private static final long FORCED_REVIEW_MS = 10_000;
 
+    /** What a busy node manages at least. The time for its own work is added, so that a large cut is not taken for a hung leader. */
+    private static final int ROWS_REVIEWED_PER_MS = 25;
+
     private static final long POLL_MS = 200;
 
     private final MirrorContext mirror;
@@ -159,7 +162,9 @@ public final class ConsistentCuts {
         pins++;
         CompletableFuture<CutReview> reviewed = reviewInTurn(topics, request, TURN_MS);
         CutReview late = CutReview.refused(StatusCode.CUT_FAILED.of("a node does not respond"));
-        return (request.forced() && request.byDefault() ? flow.within(FORCED_REVIEW_MS, reviewed, late) : reviewed)
+        return (request.forced() && request.byDefault()
+                        ? flow.within(FORCED_REVIEW_MS + stored.rowCount() / ROWS_REVIEWED_PER_MS, reviewed, late)
+                        : reviewed)
                 .thenApply(review -> review.refusal() == null
                         ? objection.apply(review).map(CutReview::refused).orElse(review)
                         : review)
@@ -356,7 +361,7 @@ public final class ConsistentCuts {
             return List.of(StatusCode.CUT_MISSED.of().with("reason", reason));
         }
         List<Notice> differences = new ArrayList<>(selection.isTransactional(topic) ? caveats.torn() : List.of());
-        if (selection.isBehind(topic) || !syncs.groupsOf(List.of(topic.name())).isEmpty()) {
+        if (selection.isBehind(topic) || syncs.hasGroups(List.of(topic.name()))) {
             differences.addAll(caveats.behind());
         }
         stored.header()

@@ -107,7 +107,7 @@ record CutReviewer(
         return plans(inside)
                 .thenCompose(plans ->
                         division(inside, plans, others, forced).thenApply(divided -> Map.entry(plans, divided)))
-                .thenCombine(syncs.resetToCut(stored.groups(), selection::isNew).preview(inside), (logs, groups) -> {
+                .thenCombine(previewGroups(inside), (logs, groups) -> {
                     Map<String, List<CutPlan>> plans = logs.getKey();
                     Optional<Notice> ofGroups = Optional.ofNullable(groups.problem());
                     // A round or a failover that began before the review may have ended meanwhile.
@@ -132,6 +132,12 @@ record CutReviewer(
                 });
     }
 
+    private CompletableFuture<CutOffsetReset.Outcome> previewGroups(List<LocalTopic> topics) {
+        return stored.readGroups()
+                .thenCompose(
+                        groups -> syncs.resetToCut(groups, selection::isNew).preview(topics));
+    }
+
     private List<Notice> warnings(List<LocalTopic> topics, CutOffsetReset.Outcome groups) {
         List<Notice> warnings = new ArrayList<>();
         naming(StatusCode.CUT_OMITS_TOPICS, topics, topic -> !selection.isInside(topic))
@@ -140,8 +146,7 @@ record CutReviewer(
         if (topics.stream().anyMatch(selection::isTransactional)) {
             warnings.addAll(caveats.torn());
         }
-        if (topics.stream().anyMatch(selection::isBehind)
-                || !syncs.groupsOf(CutSelection.names(topics)).isEmpty()) {
+        if (topics.stream().anyMatch(selection::isBehind) || syncs.hasGroups(CutSelection.names(topics))) {
             warnings.addAll(caveats.behind());
         }
         Optional.ofNullable(groups.problem()).ifPresent(warnings::add);

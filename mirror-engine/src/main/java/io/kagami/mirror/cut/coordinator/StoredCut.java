@@ -202,9 +202,22 @@ final class StoredCut {
         return header().map(any -> rows.get(CutRows.BOOKMARK)).map(CutRows::bookmark);
     }
 
-    /** A copy, as is the next. */
+    /** A copy, as are the next two. */
     GroupRows groups() {
         return GroupRows.of(CutRows.groups(rows));
+    }
+
+    /** As {@link #groups}, in slices. Requires that the cut does not change meanwhile. */
+    @SuppressWarnings("StreamToIterable") // It is iterated once, and a list would unpack all rows at once.
+    CompletableFuture<GroupRows> readGroups() {
+        GroupRows groups = new GroupRows();
+        return mirror.flow()
+                .inSlices(CutRows.groups(rows)::iterator, groups::add)
+                .thenApply(read -> groups);
+    }
+
+    int rowCount() {
+        return rows.size();
     }
 
     GroupRows transactionalGroups() {

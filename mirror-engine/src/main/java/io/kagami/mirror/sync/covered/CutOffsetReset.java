@@ -119,22 +119,22 @@ public final class CutOffsetReset {
         Map<String, List<MirrorPartition>> partitions =
                 topics.stream().collect(Collectors.toMap(LocalTopic::name, mirror::partitionsOf));
         Set<String> crowded = names.stream().filter(lacksRoom).collect(Collectors.toSet());
-        return read(partitions, false).thenCompose(rows -> {
-            for (GroupTopic key : rows) {
-                Row row = row(key);
-                for (MirrorPartition id : partitions.get(row.topic())) {
-                    boolean follows = follows(row, id);
-                    if (follows && target(row, id) == null) {
-                        unset.add(row.group());
-                    } else if (follows
-                            && crowded.contains(row.topic())
-                            && standing(row).offset(id.at()) < 0) {
-                        blocked.put(row.group(), NO_ROOM);
-                    }
-                }
+        return read(partitions, false)
+                .thenCompose(rows ->
+                        flow.inSlices(rows, key -> preview(row(key), partitions.get(key.topic()), crowded)))
+                .thenCompose(judged -> findUnfenced(activeGroups()))
+                .thenApply(found -> outcome());
+    }
+
+    private void preview(Row row, List<MirrorPartition> partitions, Set<String> crowded) {
+        for (MirrorPartition id : partitions) {
+            boolean follows = follows(row, id);
+            if (follows && target(row, id) == null) {
+                unset.add(row.group());
+            } else if (follows && crowded.contains(row.topic()) && standing(row).offset(id.at()) < 0) {
+                blocked.put(row.group(), NO_ROOM);
             }
-            return findUnfenced(activeGroups()).thenApply(found -> outcome());
-        });
+        }
     }
 
     /**
@@ -178,17 +178,10 @@ public final class CutOffsetReset {
 
     /** The transactional groups that have members for these topics. */
     private List<String> activeGroups() {
-        return transactionalGroups(row ->
-                !blocked.containsKey(row.group()) && standing(row).subscribed().contains(row.topic()));
-    }
-
-    private List<String> transactionalGroups(Predicate<Row> which) {
-        return cut.stream()
-                .filter(GroupOffsets::transactional)
-                .map(kept -> new Row(kept.group(), kept.topic(), kept))
-                .filter(which)
-                .map(Row::group)
-                .distinct()
+        return standings.keySet().stream()
+                .filter(group -> !blocked.containsKey(group)
+                        && standings.get(group).subscribed().stream()
+                                .anyMatch(topic -> isTransactional(row(new GroupTopic(group, topic)))))
                 .sorted()
                 .toList();
     }
@@ -254,23 +247,30 @@ public final class CutOffsetReset {
                 return CompletableFuture.completedFuture(Set.of());
             }
             Set<GroupTopic> rows = GroupTopic.newSet();
-            rows.addAll(cut.keys());
-            standings.forEach((group, standing) ->
-                    standing.offsets().keySet().forEach(at -> rows.add(new GroupTopic(group, at.topic()))));
-            partitions
-                    .keySet()
-                    .forEach(topic ->
-                            synced.groupsOf(List.of(topic)).forEach(group -> rows.add(new GroupTopic(group, topic))));
             Map<String, List<PartitionName>> unlisted = new TreeMap<>();
-            rows.stream()
-                    .filter(row -> !standings.containsKey(row.group()))
-                    .forEach(row -> partitions
+            Consumer<GroupTopic> add = row -> {
+                if (rows.add(row) && !standings.containsKey(row.group())) {
+                    partitions
                             .get(row.topic())
                             .forEach(id -> unlisted.computeIfAbsent(row.group(), group -> new ArrayList<>())
-                                    .add(id.at())));
-            return Tasks.all(unlisted.keySet().stream()
+                                    .add(id.at()));
+                }
+            };
+            return flow.inSlices(cut.keys(), add)
+                    .thenCompose(added -> flow.inSlices(
+                            standings.keySet(),
+                            group -> standings
+                                    .get(group)
+                                    .offsets()
+                                    .keySet()
+                                    .forEach(at -> add.accept(new GroupTopic(group, at.topic())))))
+                    .thenCompose(added -> flow.inSlices(
+                            partitions.keySet(),
+                            topic -> synced.groupsOf(List.of(topic))
+                                    .forEach(group -> add.accept(new GroupTopic(group, topic)))))
+                    .thenCompose(added -> Tasks.all(unlisted.keySet().stream()
                             .map(group -> readGroup(group, unlisted.get(group)))
-                            .toList())
+                            .toList()))
                     .thenApply(done -> {
                         if (!standings.keySet().containsAll(unlisted.keySet())) {
                             rows.removeIf(row -> !standings.containsKey(row.group()));
@@ -418,13 +418,20 @@ public final class CutOffsetReset {
         Set<String> named = new LinkedHashSet<>(blocked.keySet());
         named.addAll(unset);
         Optional<Notice> problem = failure()
-                .or(() -> transactional(StatusCode.CUT_GROUPS_ACTIVE, row -> unfenced.contains(row.group())))
-                .or(() -> transactional(StatusCode.CUT_GROUPS_BLOCKED, row -> blocked.containsKey(row.group())));
+                .or(() -> transactional(StatusCode.CUT_GROUPS_ACTIVE, unfenced))
+                .or(() -> transactional(StatusCode.CUT_GROUPS_BLOCKED, blocked.keySet()));
         return new Outcome(Texts.named(named, this::name), problem.orElse(null), activeGroups());
     }
 
-    private Optional<Notice> transactional(StatusCode code, Predicate<Row> which) {
-        List<String> groups = transactionalGroups(which);
+    private Optional<Notice> transactional(StatusCode code, Set<String> among) {
+        List<String> groups = among.isEmpty()
+                ? List.of()
+                : cut.stream()
+                        .filter(kept -> kept.transactional() && among.contains(kept.group()))
+                        .map(GroupOffsets::group)
+                        .distinct()
+                        .sorted()
+                        .toList();
         return groups.isEmpty() ? Optional.empty() : Optional.of(code.of(Texts.named(groups, this::name)));
     }
 
