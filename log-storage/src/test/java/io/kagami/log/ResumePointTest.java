@@ -149,6 +149,39 @@ class ResumePointTest {
     }
 
     @Test
+    void aLogThatEndsBelowItsStoredStartLosesItsPoint() throws IOException {
+        RepairedLog replica = filled("a", 90);
+        replica.directory().offsets().raiseStart(replica.log().name(), 500);
+        replica.crashAndStart();
+        assertThat(replica.view().endOffset()).isEqualTo(500);
+        assertThat(hasPoint(replica)).isFalse();
+    }
+
+    @Test
+    void theRemovalOfAPointIsFlushed() throws IOException {
+        Path directory = filled("a", 90).files(FileNames.RESUME).getFirst().getParent();
+        FaultyDisk failing = new FaultyDisk();
+        failing.broken = (op, path) -> op == FaultyDisk.Op.FORCE_DIRECTORY;
+        assertThatThrownBy(() -> ResumeCheckpoint.delete(failing, directory)).isInstanceOf(IOException.class);
+    }
+
+    @Test
+    void aDirectoryNamesTheLogsWithABacklogExceptTheBufferOfAMove() {
+        RepairedLog kept = filled("kept", 290);
+        RepairedLog behind = replica("behind", OPTIONS);
+        RepairedLog buffer = replica("buffer", OPTIONS.asBuffer());
+        append(behind, 290, 0);
+        append(buffer, 290, 0);
+        replicas.forEach(each -> each.directory().resumePointsDue(0));
+
+        assertThat(behind.directory().resumePointsDue(ResumeSchedule.WAIT_MS_MAX))
+                .containsExactly(behind.log().name());
+        assertThat(kept.directory().resumePointsDue(ResumeSchedule.WAIT_MS_MAX)).isEmpty();
+        assertThat(buffer.directory().resumePointsDue(ResumeSchedule.WAIT_MS_MAX))
+                .isEmpty();
+    }
+
+    @Test
     void aTruncationBelowThePointLeavesANewOne() throws IOException {
         RepairedLog replica = filled("a", 1_050);
         replica.log().truncateTo(900);
@@ -357,6 +390,9 @@ class ResumePointTest {
     void theScrubMakesADamagedPointDue() throws Exception {
         RepairedLog replica = filled("a", 290);
         Path file = replica.files(FileNames.RESUME).getFirst();
+        replica.directory().scrubFiles(new FileCheck(), Pace.UNLIMITED);
+        assertThat(file).exists();
+
         RepairedLog.flip(file, 100, 0);
         assertThat(log(replica).resume().backlog().isEmpty()).isTrue();
         FileCheck check = new FileCheck();
