@@ -150,6 +150,34 @@ public record Flow(MirrorExecutor loop) {
         return within(ms, items.thenCompose(all -> each(all, limit, inTime)), List.of());
     }
 
+    /** Runs one task at a time. The callers that arrive during a run share the next, so each is served by a run that began after its call. */
+    public static final class Shared {
+        private final Gate turns;
+
+        /** Null unless a caller waits for a run to begin. */
+        private CompletableFuture<Void> next;
+
+        public Shared(Flow flow) {
+            this.turns = new Gate(flow, 1);
+        }
+
+        /** @param task must be the same for all callers */
+        public CompletableFuture<Void> run(Supplier<? extends CompletionStage<?>> task) {
+            if (next != null) {
+                return next;
+            }
+            CompletableFuture<Void> ended = new CompletableFuture<>();
+            next = ended;
+            Stages.forward(
+                    turns.<Void>run(() -> {
+                        next = null;
+                        return task.get().<Void>thenApply(result -> null);
+                    }),
+                    ended);
+            return ended;
+        }
+    }
+
     /** Runs a bounded number of tasks at a time, and the others in order. */
     public static final class Gate {
         private final Flow flow;

@@ -1,5 +1,6 @@
 package io.kagami.mirror.loop;
 
+import java.util.function.Supplier;
 import static io.kagami.mirror.Ports.port;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -95,6 +96,25 @@ class FlowTest {
         assertThat(all).isCompleted();
         loop.run(1_000);
         assertThat(done).containsExactly(0, 1, 2);
+    }
+
+    @Test
+    void callersThatArriveDuringARunShareTheNext() {
+        Flow.Shared shared = new Flow.Shared(flow);
+        Supplier<CompletableFuture<Void>> write = () -> {
+            done.add(done.size());
+            return flow.delay(100);
+        };
+        CompletableFuture<Void> first = shared.run(write);
+        List<CompletableFuture<Void>> others =
+                items(500).stream().map(item -> shared.run(write)).toList();
+        loop.run(199);
+        assertThat(first).isCompleted();
+        assertThat(others).noneMatch(CompletableFuture::isDone);
+
+        loop.run(1);
+        assertThat(others).allMatch(CompletableFuture::isDone);
+        assertThat(done).hasSize(2);
     }
 
     @Test

@@ -77,6 +77,9 @@ public final class ClusterGroups implements LocalGroups {
     /** A sync reads hundreds of groups at once; all but the first arrive within this pause. */
     private static final long QUERY_PAUSE_MS = 5;
 
+    /** A read of topics visits every group, so the reads of a large cluster must be rarer to take the same share of the CPU. */
+    private static final int TOPICS_PER_READ_PAUSE_MS = 10;
+
     private static final long ARRIVALS_TIMEOUT_MS = 2_000;
 
     private final Cluster cluster;
@@ -86,8 +89,7 @@ public final class ClusterGroups implements LocalGroups {
     private final ShardBatcher<Query, Standing> queries;
 
     /** A failback truncates all partitions at once, and each needs every shard. */
-    private final SharedCall<String, Map<PartitionName, Map<String, GroupPosition>>> reads =
-            new SharedCall<>(topics -> standings(new HashSet<>(topics)).thenApply(ClusterGroups::byPartition));
+    private final SharedCall<String, Map<PartitionName, Map<String, GroupPosition>>> reads;
 
     private final SharedCall<Void, Void> flushes = new SharedCall<>(any -> flush());
 
@@ -99,6 +101,10 @@ public final class ClusterGroups implements LocalGroups {
         this.queries = new ShardBatcher<>(
                 (shard, batch) -> router.call(shard, leader -> leader.standing(shard, batch)),
                 shards -> QUERY_PAUSE_MS);
+        this.reads = new SharedCall<>(
+                topics -> standings(new HashSet<>(topics)).thenApply(ClusterGroups::byPartition),
+                Integer.MAX_VALUE,
+                read -> cluster.image().topics().size() / TOPICS_PER_READ_PAUSE_MS);
     }
 
     private int shards() {

@@ -53,7 +53,7 @@ public final class TopicStarter {
     private static final int PARTITIONS_AT_ONCE = 2_000;
 
     /** An existing topic counts as at least this many partitions, because its check sends requests of its own to the source and the leaders. */
-    private static final int EXISTING_TOPIC_WEIGHT = 16;
+    private static final int EXISTING_TOPIC_WEIGHT = 4;
 
     private static final int LARGE_START_TOPICS = 128;
 
@@ -268,10 +268,11 @@ public final class TopicStarter {
     /** The copy of a topic that the mirror has already, such as one that is restored, becomes no more open than it is. */
     private CompletableFuture<List<TopicResult>> startAll(
             List<String> names, ClusterMetadata metadata, Set<Permit> permits, Observer observer) {
-        Map<Boolean, List<String>> own = names.stream().collect(Collectors.partitioningBy(name -> mirror.cluster()
-                .topic(name)
-                .filter(local -> mirror.name().equals(local.mirror()))
-                .isPresent()));
+        Map<Boolean, List<String>> own = names.stream()
+                .collect(Collectors.partitioningBy(name -> mirror.cluster()
+                        .topic(name)
+                        .filter(local -> mirror.name().equals(local.mirror()))
+                        .isPresent()));
         if (own.get(false).isEmpty()) {
             return startAdmitted(names, metadata, permits, observer);
         }

@@ -8,6 +8,7 @@ import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.role.TopicRole.Refill;
 import io.kagami.mirror.failover.restore.core.RefillProgress;
+import io.kagami.mirror.failover.restore.core.ResetPace;
 import io.kagami.mirror.operation.Runner;
 import io.kagami.mirror.operation.Steps;
 import io.kagami.mirror.peer.PartitionLeaders;
@@ -44,6 +45,7 @@ public final class Restores implements Steps<Restores.Next> {
 
     private final Map<LocalTopic, RefillProgress> unfinished = new HashMap<>();
     private boolean polling;
+    private ResetPace pace = ResetPace.FIRST;
 
     enum Next {
         POLL,
@@ -98,6 +100,7 @@ public final class Restores implements Steps<Restores.Next> {
         if (topics.isEmpty()) {
             return completedFuture(Next.REST);
         }
+        boolean anyNew = firstSeenMs.size() < topics.size();
         topics.forEach(topic -> firstSeenMs.putIfAbsent(topic, mirror.executor().elapsedMs()));
         return leaders.statuses(names(topics)).thenCompose(statuses -> {
             List<LocalTopic> caughtUp = new ArrayList<>();
@@ -105,9 +108,20 @@ public final class Restores implements Steps<Restores.Next> {
                 behind(topic, statuses).ifPresentOrElse(why -> unfinished.put(topic, why), () -> caughtUp.add(topic));
             }
             caughtUp.removeIf(topic -> !mirror.cluster().topic(topic.name()).equals(Optional.of(topic)));
-            return caughtUp.isEmpty()
-                    ? completedFuture(Next.POLL)
-                    : undoFailover(caughtUp).thenCompose(problems -> finish(caughtUp, problems));
+            if (!pace.isDue(
+                    caughtUp.size(), topics.size(), anyNew, mirror.executor().elapsedMs())) {
+                caughtUp.forEach(
+                        topic -> unfinished.put(topic, RefillProgress.waiting("further topics are catching up")));
+                return completedFuture(Next.POLL);
+            }
+            return undoFailover(caughtUp).thenCompose(problems -> {
+                pace = ResetPace.afterReset(
+                        mirror.executor().elapsedMs(),
+                        mirror.cluster().topicsOf(mirror.name()).stream()
+                                .mapToLong(LocalTopic::partitions)
+                                .sum());
+                return finish(caughtUp, problems);
+            });
         });
     }
 

@@ -297,8 +297,8 @@ public final class ConfigSync {
     }
 
     /** A stopped topic grows until its hold has ended and it has a policy. */
-    private boolean growsAfterStop(String topic) {
-        DestinationConfigs destination = destination(topic);
+    private boolean growsAfterStop(Map<String, String> overrides) {
+        DestinationConfigs destination = mirror.destinationConfigs(overrides);
         return HeldRecords.marked(destination).any()
                 || SourcePolicy.suspension(destination).isPresent();
     }
@@ -670,8 +670,11 @@ public final class ConfigSync {
                 }
             }
             // The alert of a stopped topic must not end while it grows.
+            Map<Map<String, String>, Boolean> grows = new HashMap<>();
             for (LocalTopic topic : mirror.cluster().topicsOf(mirror.name())) {
-                if (topic.role().isStopped() && growsAfterStop(topic.name())) {
+                if (topic.role().isStopped()
+                        && grows.computeIfAbsent(
+                                mirror.cluster().configs().overrides(topic.name()), ConfigSync.this::growsAfterStop)) {
                     held++;
                     reverted += HeldRecords.marked(destination(topic.name())).any() ? 1 : 0;
                     heldFirst.add(topic.name());
@@ -703,7 +706,8 @@ public final class ConfigSync {
         return differences(
                 topics.stream()
                         .map(LocalTopic::name)
-                        .filter(topic -> isActive(topic) || growsAfterStop(topic))
+                        .filter(topic -> isActive(topic)
+                                || growsAfterStop(mirror.cluster().configs().overrides(topic)))
                         .toList(),
                 NOTES_MAX);
     }

@@ -57,7 +57,7 @@ public final class CoveredStore {
 
     private final MirrorContext mirror;
     private final Flow flow;
-    private final Flow.Gate turns;
+    private final Flow.Shared turns;
     private final OffsetMap<SyncedOffsets.Key, Uuid, OffsetHistory> histories =
             SyncedOffsets.Key.newMap(OffsetHistory.PACKED);
     private final Map<Uuid, StopChoice> choices = new HashMap<>();
@@ -80,7 +80,7 @@ public final class CoveredStore {
     public CoveredStore(MirrorContext mirror) {
         this.mirror = mirror;
         this.flow = mirror.flow();
-        this.turns = new Flow.Gate(flow, 1);
+        this.turns = new Flow.Shared(flow);
     }
 
     public void load(Map<String, ByteBuffer> rows) {
@@ -274,8 +274,7 @@ public final class CoveredStore {
         return turns.run(() -> {
             Iterator<Write> writes = Stream.concat(takeOffsetWrites(), takeOtherWrites().stream())
                     .iterator();
-            return flow.iterate(writes, rest -> !rest.hasNext(), this::writeSome)
-                    .thenAccept(done -> {});
+            return flow.iterate(writes, rest -> !rest.hasNext(), this::writeSome);
         });
     }
 

@@ -107,10 +107,7 @@ public final class GroupComparison {
     private final OffsetMap<GroupPartition, String, Row> differing = GroupPartition.newMap(WITHOUT_NAMES);
     private final Map<String, String> failures = new HashMap<>();
     private final Flow flow;
-    private final Flow.Gate updates;
-
-    /** The update that waits for the running one, or null. */
-    private CompletableFuture<Void> nextUpdate;
+    private final Flow.Shared updates;
 
     public GroupComparison(
             MirrorContext mirror, PartitionLeaders leaders, SyncedGroups synced, CoveredOffsets covered) {
@@ -120,7 +117,7 @@ public final class GroupComparison {
         this.synced = synced;
         this.gaps = new GapOffsets(mirror, leaders);
         this.flow = mirror.flow();
-        this.updates = new Flow.Gate(flow, 1);
+        this.updates = new Flow.Shared(flow);
     }
 
     private static void write(Fields out, Row row) {
@@ -157,18 +154,7 @@ public final class GroupComparison {
 
     /** Only renews {@link #differences}. An update holds all offsets of the destination, so the callers that arrive during one share the next. */
     public CompletableFuture<Void> update(Supplier<List<LocalTopic>> topics) {
-        if (nextUpdate != null) {
-            return nextUpdate;
-        }
-        CompletableFuture<Void> updated = new CompletableFuture<>();
-        nextUpdate = updated;
-        Stages.forward(
-                updates.run(() -> {
-                    nextUpdate = null;
-                    return new Run(topics.get(), null).run().<Void>thenApply(complete -> null);
-                }),
-                updated);
-        return updated;
+        return updates.run(() -> new Run(topics.get(), null).run());
     }
 
     /** One comparison. It replaces the differences of each topic only when it has them all. */
