@@ -1,6 +1,5 @@
 package io.kagami.mirror.loop;
 
-import java.util.function.Supplier;
 import static io.kagami.mirror.Ports.port;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -9,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 

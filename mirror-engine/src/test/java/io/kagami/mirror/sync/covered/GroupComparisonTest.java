@@ -53,6 +53,7 @@ class GroupComparisonTest {
 
     private final Queue<Runnable> tasks = new ArrayDeque<>();
     private Supplier<Map<String, Standing>> standings;
+ private LocalTopic current;
 
     private GroupComparison comparison() {
         MirrorContext mirror = new LeaderContext(
@@ -75,7 +76,7 @@ class GroupComparisonTest {
                                         "configs",
                                         arguments -> port(LocalConfigs.class, "overrides", topic -> Map.of()),
                                         "topic",
-                                        arguments -> Optional.empty())),
+                                        arguments -> Optional.ofNullable(current))),
                         null,
                         null,
                         port(LocalGroups.class, "standings", arguments -> completedFuture(standings.get())),
@@ -125,6 +126,20 @@ class GroupComparisonTest {
                 .isEmpty();
         assertThat(comparison.differences(List.of("t"), row -> row.group().equals("g2")))
                 .hasSize(1);
+    }
+
+    @Test
+    void aLateUpdateLeavesAStoppedTopicToItsReceipt() {
+        GroupComparison comparison = comparison();
+        standings = () -> Map.of("g", new Standing(Set.of(), Map.of(new PartitionName("t", 0), GroupPosition.consumer(5, -1, ""))));
+        comparison.update(() -> List.of(TOPIC));
+        current = TOPIC;
+        runTasks();
+        assertThat(comparison.differences(List.of("t"), row -> true)).isEmpty();
+
+        comparison.compare(List.of(TOPIC));
+        runTasks();
+        assertThat(comparison.differences(List.of("t"), row -> true)).hasSize(1);
     }
 
     @ParameterizedTest
