@@ -26,7 +26,7 @@ public record Flow(MirrorExecutor loop) {
     /** A slice grows by its usual size for every so long that it has waited for its turn. */
     static final long WAIT_MS_PER_SLICE = 4 * SLICE_MS;
 
-    static final int SLICES_JOINED_MAX = 25;
+    static final int SLICES_JOINED_MAX = 100;
 
     /** Takes the stage's outcome to a later task of the loop. */
     public <T> CompletableFuture<T> on(CompletionStage<T> stage) {

@@ -8,6 +8,7 @@ import io.kagami.mirror.config.CutPolicy;
 import io.kagami.mirror.core.role.TopicRole;
 import io.kagami.mirror.cut.core.CutPlan;
 import io.kagami.mirror.cut.core.GroupOffsets;
+import io.kagami.mirror.cut.core.GroupRows;
 import io.kagami.mirror.cut.core.PartitionCut;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -133,9 +134,7 @@ record CutReviewer(
     }
 
     private CompletableFuture<CutOffsetReset.Outcome> previewGroups(List<LocalTopic> topics) {
-        return stored.readGroups()
-                .thenCompose(
-                        groups -> syncs.resetToCut(groups, selection::isNew).preview(topics));
+        return syncs.resetToCut(new GroupRows(), selection::isNew).preview(topics, stored.groupRows(), stored::hasRow);
     }
 
     private List<Notice> warnings(List<LocalTopic> topics, CutOffsetReset.Outcome groups) {

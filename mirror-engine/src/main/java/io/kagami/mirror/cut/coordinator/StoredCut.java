@@ -3,11 +3,13 @@ package io.kagami.mirror.cut.coordinator;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.packed.GroupTopic;
 import io.kagami.mirror.cut.coordinator.CutRows.Header;
 import io.kagami.mirror.cut.coordinator.CutRows.TopicCut;
 import io.kagami.mirror.cut.coordinator.core.Bookmark;
 import io.kagami.mirror.cut.coordinator.core.NeededInput;
 import io.kagami.mirror.cut.coordinator.core.ProvenCut;
+import io.kagami.mirror.cut.core.GroupOffsets;
 import io.kagami.mirror.cut.core.GroupRows;
 import io.kagami.mirror.cut.core.PartitionCut;
 import io.kagami.mirror.cut.core.TopicStanding;
@@ -19,6 +21,7 @@ import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.MirrorPartition;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -202,24 +205,25 @@ final class StoredCut {
         return header().map(any -> rows.get(CutRows.BOOKMARK)).map(CutRows::bookmark);
     }
 
-    /** A copy, as are the next two. */
+    /** A copy. */
     GroupRows groups() {
         return GroupRows.of(CutRows.groups(rows));
     }
 
-    /** As {@link #groups}, in slices. Requires that the cut does not change meanwhile. */
-    @SuppressWarnings("StreamToIterable") // It is iterated once, and a list would unpack all rows at once.
-    CompletableFuture<GroupRows> readGroups() {
-        GroupRows groups = new GroupRows();
-        return mirror.flow()
-                .inSlices(CutRows.groups(rows)::iterator, groups::add)
-                .thenApply(read -> groups);
+    /** Unlike {@link #groups}, it copies nothing, so the cut must not change meanwhile. */
+    Iterator<GroupOffsets> groupRows() {
+        return CutRows.groups(rows).iterator();
+    }
+
+    boolean hasRow(GroupTopic key) {
+        return rows.containsKey(CutRows.groupRow(new GroupOffsets(key.group(), key.topic(), false, Map.of())));
     }
 
     int rowCount() {
         return rows.size();
     }
 
+    /** A copy. */
     GroupRows transactionalGroups() {
         return GroupRows.of(CutRows.groups(rows, (name, row) -> !CutRows.isPlainGroup(name, row)));
     }

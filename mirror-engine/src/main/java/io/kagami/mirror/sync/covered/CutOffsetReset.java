@@ -32,6 +32,7 @@ import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -45,6 +46,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -113,15 +115,59 @@ public final class CutOffsetReset {
         this.cut = cut;
     }
 
-    /** What {@link #run} would find for these topics. It changes nothing. */
-    public CompletableFuture<Outcome> preview(List<LocalTopic> topics) {
-        Set<String> names = topics.stream().map(LocalTopic::name).collect(Collectors.toSet());
+    /**
+     * What {@link #run} would find for these topics. It changes nothing, and copies only the rows that it needs twice, so its cut must be empty.
+     *
+     * @param stored the rows of the cut
+     */
+    public CompletableFuture<Outcome> preview(
+            List<LocalTopic> topics, Iterator<GroupOffsets> stored, Predicate<GroupTopic> isStored) {
         Map<String, List<MirrorPartition>> partitions =
                 topics.stream().collect(Collectors.toMap(LocalTopic::name, mirror::partitionsOf));
-        Set<String> crowded = names.stream().filter(lacksRoom).collect(Collectors.toSet());
-        return read(partitions, false)
-                .thenCompose(rows ->
-                        flow.inSlices(rows, key -> preview(row(key), partitions.get(key.topic()), crowded)))
+        Set<String> crowded = partitions.keySet().stream().filter(lacksRoom).collect(Collectors.toSet());
+        Map<String, List<String>> unlisted = new TreeMap<>();
+        Consumer<Row> judge = row -> {
+            if (row.kept() != null && (isTransactional(row) || !standings.containsKey(row.group()))) {
+                cut.add(row.kept());
+            }
+            if (standings.containsKey(row.group())) {
+                preview(row, partitions.get(row.topic()), crowded);
+            } else {
+                unlisted.computeIfAbsent(row.group(), group -> new ArrayList<>())
+                        .add(row.topic());
+            }
+        };
+        Supplier<CompletableFuture<Void>> judgeAll = () -> flow.<GroupOffsets>inSlices(() -> stored, kept -> {
+                    if (partitions.containsKey(kept.topic())) {
+                        judge.accept(new Row(kept.group(), kept.topic(), kept));
+                    }
+                })
+                .thenCompose(judged -> flow.inSlices(
+                        topics,
+                        topic -> synced.keys(topic.topicId())
+                                .filter(key -> !isStored.test(new GroupTopic(key.group(), topic.name()))
+                                        && !synced.isAbsent(key))
+                                .map(key -> new Row(key.group(), topic.name(), null))
+                                .distinct()
+                                .forEach(judge)))
+                .thenCompose(judged -> flow.each(
+                        unlisted.keySet(),
+                        CALLS_AT_ONCE,
+                        group -> readGroup(
+                                group,
+                                unlisted.get(group).stream()
+                                        .flatMap(topic -> partitions.get(topic).stream())
+                                        .map(MirrorPartition::at)
+                                        .toList())))
+                .thenCompose(read -> flow.inSlices(
+                        unlisted.keySet(),
+                        group -> unlisted.get(group).stream()
+                                .filter(topic -> standings.containsKey(group))
+                                .forEach(topic ->
+                                        preview(row(new GroupTopic(group, topic)), partitions.get(topic), crowded))));
+        return readAll(partitions.keySet())
+                .thenCompose(
+                        listed -> unavailable == null ? judgeAll.get() : CompletableFuture.<Void>completedFuture(null))
                 .thenCompose(judged -> findUnfenced(activeGroups()))
                 .thenApply(found -> outcome());
     }

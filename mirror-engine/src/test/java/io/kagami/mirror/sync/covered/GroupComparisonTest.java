@@ -53,7 +53,7 @@ class GroupComparisonTest {
 
     private final Queue<Runnable> tasks = new ArrayDeque<>();
     private Supplier<Map<String, Standing>> standings;
- private LocalTopic current;
+    private LocalTopic current;
 
     private GroupComparison comparison() {
         MirrorContext mirror = new LeaderContext(
@@ -131,7 +131,8 @@ class GroupComparisonTest {
     @Test
     void aLateUpdateLeavesAStoppedTopicToItsReceipt() {
         GroupComparison comparison = comparison();
-        standings = () -> Map.of("g", new Standing(Set.of(), Map.of(new PartitionName("t", 0), GroupPosition.consumer(5, -1, ""))));
+        standings = () -> Map.of(
+                "g", new Standing(Set.of(), Map.of(new PartitionName("t", 0), GroupPosition.consumer(5, -1, ""))));
         comparison.update(() -> List.of(TOPIC));
         current = TOPIC;
         runTasks();
