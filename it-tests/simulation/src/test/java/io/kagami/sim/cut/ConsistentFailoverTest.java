@@ -226,7 +226,7 @@ class ConsistentFailoverTest {
             world.configs.put("failover.mode", "consistent");
             startWithCut();
             Operator.ok(relay.create(Map.of("bootstrap.servers", next.bootstrapServers())));
-            Operator.ok(relay.push(ALL));
+            Operator.ok(relay.push(ALL, Permit.ACCEPT_MARKERS));
             world.await("pushed results", () -> next.log(Pipelines.OUTPUT, 0).end > 10);
             List<Source.Topic> created = List.copyOf(next.topics.values());
             tangle(2);
