@@ -55,7 +55,7 @@ public final class TopicStarter {
     private static final int PARTITIONS_AT_ONCE = 2_000;
 
     /** An existing topic counts as at least this many partitions, because its check sends requests of its own to the source and the leaders. */
-    private static final int EXISTING_TOPIC_WEIGHT = 16;
+    private static final int EXISTING_TOPIC_WEIGHT = 4;
 
     private static final int LARGE_START_TOPICS = 128;
 
