@@ -265,7 +265,7 @@ public final class FileLogDirectory implements LogDirectory {
                     .addKeyValue("log", name)
                     .addKeyValue("reason", e.getMessage())
                     .log("Log is damaged");
-            new LogRescue(disk, directory, before, recoveryPoint, salvage).run();
+            new LogRescue(disk, directory, before, Math.max(recoveryPoint, loader.flushedEnd()), salvage).run();
             loader = loader(directory, wanted, load);
             state = loader.load(before, salvage);
         }

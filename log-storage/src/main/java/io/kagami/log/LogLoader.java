@@ -75,6 +75,7 @@ final class LogLoader implements SegmentLoad.Sink {
     private EvictedRange evicted = EvictedRange.NONE;
     private List<DamagedRange> damage;
     private Optional<ResumeCheckpoint.Stored> resumed = Optional.empty();
+    private long flushedEnd;
 
     /**
      * What is known before.
@@ -205,6 +206,11 @@ final class LogLoader implements SegmentLoad.Sink {
         return createdSegment;
     }
 
+    /** The offset below which a resume point has shown all batches to be flushed, or 0. The stored recovery point can be much older. */
+    long flushedEnd() {
+        return flushedEnd;
+    }
+
     /** Reads only the batches after the resume point; null if there is none, or the files do not fit it. */
     private State resume(List<Long> bases, Before before, ProducerSnapshots snapshots) throws IOException {
         ResumeCheckpoint.Stored stored = ResumeCheckpoint.read(disk, directory).orElse(null);
@@ -214,10 +220,13 @@ final class LogLoader implements SegmentLoad.Sink {
         }
         ResumePoint point = stored.point();
         FlushedSegments flushed = new FlushedSegments(disk, directory, settings, nowMs);
+        if (!flushed.beginsWith(point.segment(), point.epochs().lastEpoch())) {
+            return null;
+        }
+        flushedEnd = point.offset();
         List<Segment> segments = new ArrayList<>();
         try {
-            if (flushed.beginsWith(point.segment(), point.epochs().lastEpoch())
-                    && loadSealed(bases.subList(0, index + 1), before, flushed, segments)) {
+            if (loadSealed(bases.subList(0, index + 1), before, flushed, segments)) {
                 continueFrom(point, firstDoubtful(bases, before), snapshots);
                 resumed = Optional.of(stored);
             }
@@ -563,7 +572,7 @@ final class LogLoader implements SegmentLoad.Sink {
             throws IOException {
         SegmentLoad load = new SegmentLoad(disk, directory, settings, this, nowMs);
         long end = bases.isEmpty() ? 0 : bases.get(0);
-        long forcedTo = before.clean() && before.recoveryPoint() == 0 ? Long.MAX_VALUE : before.recoveryPoint();
+        long forcedTo = before.clean() && before.recoveryPoint() == 0 ? Long.MAX_VALUE : flushedEnd(before);
         int first = segments.size();
         for (int i = first; i < bases.size(); i++) {
             if (i > first) {
@@ -626,9 +635,13 @@ final class LogLoader implements SegmentLoad.Sink {
 
     /** Bytes that are missing where they were known to be on disk are not a crash's doing. */
     private void refuseIfForced(long end, Before before) throws Damage {
-        if (end < before.recoveryPoint()) {
-            throw missing(end, before.recoveryPoint());
+        if (end < flushedEnd(before)) {
+            throw missing(end, flushedEnd(before));
         }
+    }
+
+    private long flushedEnd(Before before) {
+        return Math.max(before.recoveryPoint(), flushedEnd);
     }
 
     private void logCut(Loaded loaded, Before before, int segmentsAfter) {

@@ -18,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
@@ -371,6 +372,32 @@ class ResumePointTest {
                                 ? replica.view().endOffset()
                                 : replica.view().damage().getFirst().startOffset())
                 .isEqualTo(base);
+    }
+
+    /** The later segments may have the only copy of their records. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aSegmentThatIsLostBelowThePointIsRepairedAndTheLaterOnesStay(boolean shortened) throws Exception {
+        RepairedLog donor = filled("donor", 490);
+        RepairedLog replica = replica("a", OPTIONS);
+        append(replica, 50, 0);
+        replica.directory().checkpoint();
+        append(replica, 440, 0);
+        storePoint(replica);
+        Segment lost = log(replica).view().segments().get(1);
+        replica.close();
+        if (shortened) {
+            Files.delete(FileNames.of(lost.path().getParent(), lost.baseOffset(), FileNames.CHECKSUM));
+            Files.write(lost.path(), Arrays.copyOf(Files.readAllBytes(lost.path()), SEGMENT_BYTES / 2));
+        } else {
+            Segment.deleteFiles(disk, lost.path().getParent(), lost.baseOffset());
+        }
+
+        replica.start();
+        assertThat(replica.view().endOffset()).isEqualTo(490);
+        assertThat(replica.view().damage()).hasSize(1);
+        replica.repair(donor);
+        assertThat(CompactedView.batches(replica.view())).isEqualTo(CompactedView.batches(donor.view()));
     }
 
     /** An earlier release ignores the file. */
