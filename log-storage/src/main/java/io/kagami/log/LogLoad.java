@@ -73,6 +73,23 @@ public final class LogLoad {
         this.fetch = fetch;
     }
 
+    /** Whether the load will find its batches in memory. This reads only the offset index. */
+    public boolean isCached() {
+        if (!view.isLocalFrom(fetch.offset())) {
+            return true; // Evicted batches are downloaded by other threads.
+        }
+        int index = view.segments().floor(fetch.offset());
+        Segment segment = view.segments().get(index);
+        return view.withLease(segment, () -> {
+            int from = segment.below(fetch.offset());
+            long to = Math.min(
+                    (long) segment.above(fetch.offset()) + fetch.bytesMax(),
+                    Math.min(view.limit(index), segment.above(fetch.upperOffset())));
+            // A damaged index can give any position.
+            return from >= 0 && from < to && segment.pages().isCached(from, (int) (to - from));
+        });
+    }
+
     /** Returns whether another piece follows. */
     public boolean loadPiece() {
         if (planned == null && view.isLocalFrom(fetch.offset())) {

@@ -34,6 +34,11 @@ public class ForwardingDisk implements Disk {
     }
 
     @Override
+    public boolean isCached(Path file, long position, long bytes) {
+        return real.isCached(file, position, bytes);
+    }
+
+    @Override
     public Mapping map(Path file, long bytes, boolean writable) throws IOException {
         return real.map(file, bytes, writable);
     }

@@ -8,7 +8,9 @@ import io.kagami.log.clean.Keyed;
 import io.kagami.log.disk.DiskFile;
 import io.kagami.log.disk.DiskThreads;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -91,6 +93,19 @@ class LogFetchesTest {
         try (LogSlice slice = fetched.flatMap(Fetched::slice).orElse(null)) {
             return fetched.isEmpty() ? -1 : slice == null ? 0 : slice.sizeInBytes() / batchBytes;
         }
+    }
+
+    @Test
+    void theKernelTellsWhetherALoadIsCached() throws IOException {
+        assertThat(fetches().load(from(3)).isCached()).isTrue();
+        assertThat(loads).isEmpty();
+
+        Path segment = replica.files("[0-9]+[.]log").getFirst();
+        try (FileChannel file = FileChannel.open(segment, StandardOpenOption.WRITE)) {
+            file.truncate(batchBytes);
+        }
+        assertThat(fetches().load(from(3)).isCached()).isFalse();
+        assertThat(segment).hasSize(batchBytes);
     }
 
     @Test

@@ -67,6 +67,11 @@ public interface Disk {
     /** Makes creations, renames and removals in this directory durable. */
     void forceDirectory(Path directory) throws IOException;
 
+    /** Whether these bytes are known to be in the page cache. It reads none of them. */
+    default boolean isCached(Path file, long position, long bytes) {
+        return false;
+    }
+
     /** The {@link #crowding()} from which on segments are scarce. */
     double CROWDED = 0.5;
 

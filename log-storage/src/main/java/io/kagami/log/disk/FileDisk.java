@@ -2,6 +2,7 @@ package io.kagami.log.disk;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 import java.io.IOException;
+import java.lang.foreign.Arena;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -146,6 +147,18 @@ public final class FileDisk implements Disk {
     @Override
     public Mapping map(Path file, long bytes, boolean writable) throws IOException {
         return new FileMapping(file, bytes, writable);
+    }
+
+    /** It opens the file anew, because a writable channel would extend a file that was truncated meanwhile. */
+    @Override
+    public boolean isCached(Path file, long position, long bytes) {
+        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ);
+                Arena arena = Arena.ofConfined()) {
+            return channel.map(MapMode.READ_ONLY, position, bytes, arena).isLoaded();
+        } catch (IOException e) {
+            LOG.debug("{} cannot be mapped; the read that follows reports a fault of the disk", file, e);
+            return false;
+        }
     }
 
     @Override

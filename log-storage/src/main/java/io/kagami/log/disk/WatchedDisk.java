@@ -40,6 +40,11 @@ public final class WatchedDisk implements Disk {
     }
 
     @Override
+    public boolean isCached(Path file, long position, long bytes) {
+        return watch.call("mincore", file, () -> disk.isCached(file, position, bytes));
+    }
+
+    @Override
     public void prepareToMap() {
         disk.prepareToMap();
     }

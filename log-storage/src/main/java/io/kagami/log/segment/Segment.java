@@ -636,6 +636,12 @@ public final class Segment {
         return scanFrom(offsets.entryAtOrBelow(offset - 1, start.entry()), start.position(), limit, window);
     }
 
+    /** The position at which a search for the offset begins, from the index alone. Needs a lease. */
+    public int below(long offset) {
+        int entry = offsets.entryAtOrBelow(offset - 1);
+        return entry < 0 ? 0 : offsets.position(entry);
+    }
+
     /** A position by which the batches that start below the offset have ended, from the index alone. Needs a lease. */
     public int above(long offset) {
         int entry = offsets.entryAtOrBelow(offset) + 2;

@@ -213,6 +213,11 @@ final class SegmentFiles implements FileCache.Entry, SegmentPages {
     }
 
     @Override
+    public boolean isCached(int position, int bytes) {
+        return disk.isCached(path, position, bytes);
+    }
+
+    @Override
     public void load(int position, int bytes) throws IOException {
         log.load(position, bytes);
     }

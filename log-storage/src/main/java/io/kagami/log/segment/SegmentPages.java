@@ -4,10 +4,13 @@ import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 
-/** A segment's bytes in the page cache. Only {@link #load} waits for the disk. Any thread. */
+/** A segment's bytes in the page cache. Only {@link #isCached} and {@link #load} may wait for the disk. Any thread. */
 public interface SegmentPages {
     /** Where a search for the offset may begin, if all bytes from there on are cached. */
     Optional<ScanStart> cachedFrom(long offset);
+
+    /** Asks the kernel, which can take a lookup of the file's name. */
+    boolean isCached(int position, int bytes);
 
     /** Brings the bytes into the page cache. Needs a lease. */
     void load(int position, int bytes) throws IOException;

@@ -17,6 +17,11 @@ public interface DiskDevice {
     /** Follows every read and write of at least one byte, also through a mapping. */
     default void onAccess(UsedPages pages, long position, long length, Path path) {}
 
+    /** Whether the bytes were used so recently that they are in the page cache. */
+    default boolean isCached(UsedPages pages, long position, long length) {
+        return false;
+    }
+
     /** Whether the caller reads files as they were written. A check that uses a node's open files must not find damage for that node. */
     default boolean hidesDamage() {
         return false;

@@ -35,6 +35,15 @@ record MappedDisk(SimProvider provider, Disk real) implements Disk {
     }
 
     @Override
+    public boolean isCached(Path file, long position, long bytes) {
+        try (SimChannel channel = provider.newFileChannel(file, Set.of(StandardOpenOption.READ))) {
+            return channel.isCached(position, bytes);
+        } catch (IOException unknown) {
+            return false;
+        }
+    }
+
+    @Override
     public DiskFile open(Path file) throws IOException {
         return real.open(file);
     }

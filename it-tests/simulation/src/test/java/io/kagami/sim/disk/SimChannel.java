@@ -95,6 +95,10 @@ final class SimChannel extends FileChannel {
         return fileSystem.hidesDamage();
     }
 
+    boolean isCached(long position, long length) throws IOException {
+        return fileSystem.isCached(file(), position, length);
+    }
+
     void onAccess(FileInode file, long position, long length) {
         fileSystem.onAccess(file, position, length, path);
     }

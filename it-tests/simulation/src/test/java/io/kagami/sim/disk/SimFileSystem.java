@@ -78,6 +78,10 @@ public final class SimFileSystem extends FileSystem {
         return device.nowMs();
     }
 
+    boolean isCached(FileInode file, long position, long length) {
+        return device.isCached(file.used, position, length);
+    }
+
     void onAccess(FileInode file, long position, long length, Path path) {
         if (length > 0) {
             device.onAccess(file.used, position, length, path);

@@ -44,7 +44,14 @@ class ColdReadsTest extends PartitionScenarios {
     private Node node;
 
     private void withColdRecords(Runnable scenario) {
-        settings.putAll(Map.of("num.network.threads", "1", "log.dirs", "/data/a,/data/b"));
+        withColdRecords("/data/a,/data/b", () -> {
+            assertThat(directoryOf(HUNG)).isNotEqualTo(directoryOf(HEALTHY));
+            scenario.run();
+        });
+    }
+
+    private void withColdRecords(String directories, Runnable scenario) {
+        settings.putAll(Map.of("num.network.threads", "1", "log.dirs", directories));
         simulate(() -> {
             node = world.world.node(1);
             world.applications.admin.createTopic(TOPIC, 2, 1, Map.of());
@@ -54,7 +61,6 @@ class ColdReadsTest extends PartitionScenarios {
                 world.applications.retry(() -> world.applications.records.produce(
                         partition, null, MemoryRecords.withRecords(Compression.NONE, record)));
             }
-            assertThat(directoryOf(HUNG)).isNotEqualTo(directoryOf(HEALTHY));
             world.run(COLD_MS);
             scenario.run();
         });
@@ -119,6 +125,25 @@ class ColdReadsTest extends PartitionScenarios {
     @Test
     void aHungReadDelaysOnlyTheRequestsThatNeedIt() {
         hangOneDirectory();
+    }
+
+    @Test
+    void coldReadersOfTheSameDiskDelayNoReadOfCachedBytes() {
+        withColdRecords("/data/a", () -> {
+            assertThat(world.applications.records.consume(HEALTHY, 0, RECORDS)).hasSize(RECORDS);
+            node.data().holdReads(path -> path.contains("/" + HUNG + "/"));
+            List<CompletableFuture<Reply>> cold = IntStream.range(0, 100)
+                    .mapToObj(each -> send(connect(), fetchRequest(8_000, 1)))
+                    .toList();
+            world.run(1_000);
+
+            assertThat(fetchBoth()).containsExactly(1);
+            assertThat(cold).noneMatch(CompletableFuture::isDone);
+
+            node.data().repair();
+            world.await("the responses", () -> cold.stream().allMatch(CompletableFuture::isDone));
+            cold.forEach(reply -> reply.join().close());
+        });
     }
 
     void hangOneDirectory() {

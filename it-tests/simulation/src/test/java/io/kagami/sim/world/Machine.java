@@ -154,9 +154,14 @@ public final class Machine {
                 }
                 if (!scheduler.isOnNetworkThread()) {
                     pages.use(position, length, owner.awakeMs());
-                } else if (!pages.usedSince(position, length, owner.awakeMs() - CACHED_MS)) {
+                } else if (!isCached(pages, position, length)) {
                     failOnNetworkThread(owner, "a cold read of " + length + " bytes at " + position, path);
                 }
+            }
+
+            @Override
+            public boolean isCached(UsedPages pages, long position, long length) {
+                return owner != null && pages.usedSince(position, length, owner.awakeMs() - CACHED_MS);
             }
         });
     }

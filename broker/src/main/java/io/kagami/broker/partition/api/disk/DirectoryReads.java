@@ -29,14 +29,24 @@ final class DirectoryReads {
     /** What a small read counts against its connection's limit. */
     static final int READ_BYTES_MIN = 16 << 10;
 
+    /** A connection whose indexes are on a hung disk blocks no more of the threads for cached reads. */
+    static final int CACHED_THREADS_PER_CONNECTION = 2;
+
     /**
      * What to read.
      *
      * @param bytes about how many
+     * @param cached whether the other steps will find their bytes in memory
      * @param prepare a step that is repeated while it returns true
      * @param finish the last step
      */
-    record Work(Object partition, LogView view, long bytes, BooleanSupplier prepare, Supplier<?> finish) {}
+    record Work(
+            Object partition,
+            LogView view,
+            long bytes,
+            BooleanSupplier cached,
+            BooleanSupplier prepare,
+            Supplier<?> finish) {}
 
     /** A connection's reads under way. */
     private static final class Backlog {
@@ -45,7 +55,10 @@ final class DirectoryReads {
     }
 
     private final Executor threads;
-    private final ReadQueue queue;
+    /** Every read begins here, and leaves if it needs the disk, so that one of cached bytes never waits behind those. */
+    private final ReadQueue cached;
+
+    private final ReadQueue cold;
     private final LongSupplier nanoTime;
     private final SequencedMap<Object, DiskRead> running = new LinkedHashMap<>();
     /** In the order in which they ended. */
@@ -53,9 +66,10 @@ final class DirectoryReads {
 
     private final Map<Session, Backlog> backlogs = new HashMap<>();
 
-    DirectoryReads(Executor threads, LongSupplier nanoTime) {
+    DirectoryReads(Executor cachedThreads, Executor threads, LongSupplier nanoTime) {
         this.threads = threads;
-        this.queue = new ReadQueue(threads);
+        this.cached = new ReadQueue(cachedThreads, CACHED_THREADS_PER_CONNECTION);
+        this.cold = new ReadQueue(threads, Integer.MAX_VALUE);
         this.nanoTime = nanoTime;
     }
 
@@ -103,12 +117,12 @@ final class DirectoryReads {
             backlog.reads.add(job.read);
             backlog.bytes += job.bytes;
         }
-        queue.add(connection, work.partition(), job);
+        cached.add(connection, work.partition(), job);
         return job.read;
     }
 
     void readAhead(Session connection, Object partition, ReadQueue.Job job) {
-        queue.addAhead(connection, partition, () -> !connection.closed() && job.step());
+        cold.addAhead(connection, partition, () -> !connection.closed() && job.step());
     }
 
     private final class Job implements ReadQueue.Job {
@@ -117,6 +131,7 @@ final class DirectoryReads {
         private final Work work;
         private final long bytes;
         private final DiskRead read;
+        private boolean begun;
 
         Job(Object key, Session connection, Work work) {
             this.key = key;
@@ -132,6 +147,12 @@ final class DirectoryReads {
             Object value = null;
             Throwable failure = null;
             try {
+                boolean first = !begun;
+                begun = true;
+                if (wanted && first && !work.cached().getAsBoolean()) {
+                    cold.add(connection, work.partition(), this);
+                    return false;
+                }
                 if (wanted && work.prepare().getAsBoolean()) {
                     return true;
                 }

@@ -14,6 +14,9 @@ import java.util.function.BiFunction;
 public final class DiskReads {
     private static final int FETCH_THREADS = 8;
 
+    /** They rarely wait, so few of them exist. The limit is high because an index that is not cached blocks one. */
+    private static final int CACHED_THREADS = 64;
+
     /** Unlike a fetch, a search holds a batch in the heap, and decompresses it. */
     private static final int SEARCH_THREADS = 2;
 
@@ -31,14 +34,16 @@ public final class DiskReads {
     }
 
     DirectoryReads fetches(Path directory) {
-        return fetches.computeIfAbsent(directory, absent -> open("log-read", FETCH_THREADS));
+        return fetches.computeIfAbsent(
+                directory, absent -> open(pools.apply("log-cached", CACHED_THREADS), "log-read", FETCH_THREADS));
     }
 
+    /** No search counts as cached, which its caller's thread can tell. */
     DirectoryReads searches(Path directory) {
-        return searches.computeIfAbsent(directory, absent -> open("log-search", SEARCH_THREADS));
+        return searches.computeIfAbsent(directory, absent -> open(Runnable::run, "log-search", SEARCH_THREADS));
     }
 
-    private DirectoryReads open(String name, int threads) {
-        return new DirectoryReads(pools.apply(name, threads), Platform::nanoTime);
+    private DirectoryReads open(Executor cached, String name, int threads) {
+        return new DirectoryReads(cached, pools.apply(name, threads), Platform::nanoTime);
     }
 }

@@ -44,10 +44,15 @@ final class ReadQueue {
             Comparator.<Lane, Boolean>comparing(lane -> lane.awaited.isEmpty()).thenComparingInt(lane -> lane.running);
 
     private final Executor threads;
+    private final int threadsPerConnection;
     private final SequencedMap<Object, Lane> lanes = new LinkedHashMap<>();
 
-    ReadQueue(Executor threads) {
+    /** The steps that have found a thread while their connections had enough. Each step that ends tries one of them again. */
+    private int deferred;
+
+    ReadQueue(Executor threads, int threadsPerConnection) {
         this.threads = threads;
+        this.threadsPerConnection = threadsPerConnection;
     }
 
     /** A request waits for this job. It replaces the connection's read-ahead of the partition, which has come too late. */
@@ -71,7 +76,7 @@ final class ReadQueue {
     private void runStep() {
         Turn turn = next();
         if (turn == null) {
-            return; // A read-ahead was replaced.
+            return; // A read-ahead was replaced, or the step is deferred.
         }
         boolean more = false;
         try {
@@ -82,12 +87,24 @@ final class ReadQueue {
         if (more) {
             threads.execute(this::runStep);
         }
+        if (takeDeferred()) {
+            threads.execute(this::runStep);
+        }
+    }
+
+    private synchronized boolean takeDeferred() {
+        boolean any = deferred > 0;
+        deferred -= any ? 1 : 0;
+        return any;
     }
 
     private synchronized Turn next() {
-        Lane lane =
-                lanes.values().stream().filter(Lane::hasJobs).min(PRECEDENCE).orElse(null);
+        Lane lane = lanes.values().stream()
+                .filter(each -> each.hasJobs() && each.running < threadsPerConnection)
+                .min(PRECEDENCE)
+                .orElse(null);
         if (lane == null) {
+            deferred += lanes.values().stream().anyMatch(Lane::hasJobs) ? 1 : 0;
             return null;
         }
         lanes.putLast(lane.connection, lane);

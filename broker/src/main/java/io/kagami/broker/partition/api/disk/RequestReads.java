@@ -106,7 +106,10 @@ public final class RequestReads {
             directory.forget(key, read);
         }
         LogLoad load = fetches.load(whole);
-        throw start(directory, key, new Work(partition, view, fetches.estimate(whole), load::loadPiece, load::finish));
+        throw start(
+                directory,
+                key,
+                new Work(partition, view, fetches.estimate(whole), load::isCached, load::loadPiece, load::finish));
     }
 
     /**
@@ -119,7 +122,7 @@ public final class RequestReads {
         Key key = key(partition, name);
         DiskRead read = outcome(directory, key, view);
         if (read == null) {
-            throw start(directory, key, new Work(partition, view, 0, () -> false, search::unchecked));
+            throw start(directory, key, new Work(partition, view, 0, () -> false, () -> false, search::unchecked));
         }
         T found = read.outcome(type);
         directory.forget(key, read);

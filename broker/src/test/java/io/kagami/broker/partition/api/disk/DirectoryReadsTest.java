@@ -20,14 +20,15 @@ class DirectoryReadsTest {
     private final Session connection = connection();
     private final List<Object> finished = new ArrayList<>();
     private long nowNanos;
-    private final DirectoryReads reads = new DirectoryReads(tasks::add, () -> nowNanos);
+    private final DirectoryReads reads = new DirectoryReads(Runnable::run, tasks::add, () -> nowNanos);
 
     private static Session connection() {
         return new Session(new InetSocketAddress(0), "TEST");
     }
 
     private DiskRead start(Object key, Session from, long backlogMax) {
-        return reads.start(key, from, backlogMax, new Work(key, null, MIB, () -> false, () -> finished.add(key)));
+        return reads.start(
+                key, from, backlogMax, new Work(key, null, MIB, () -> false, () -> false, () -> finished.add(key)));
     }
 
     private void runAll() {
@@ -49,6 +50,20 @@ class DirectoryReadsTest {
         assertThat(reads.outcome("a")).containsSame(read);
         nowNanos++;
         assertThat(reads.outcome("a")).isEmpty();
+    }
+
+    @Test
+    void aCachedReadWaitsForNoColdOne() {
+        start("cold", connection, 2 * MIB);
+        reads.start(
+                "cached",
+                connection,
+                2 * MIB,
+                new Work(0, null, MIB, () -> true, () -> false, () -> finished.add("cached")));
+        assertThat(finished).containsExactly("cached");
+
+        runAll();
+        assertThat(finished).containsExactly("cached", "cold");
     }
 
     @Test
@@ -81,8 +96,8 @@ class DirectoryReadsTest {
 
     @Test
     void aDisconnectEndsTheReadAtItsNextPieceAndWakesOthersThatWaitForIt() {
-        DiskRead read =
-                reads.start("a", connection, MIB, new Work(0, null, MIB, () -> finished.add("piece"), () -> ""));
+        DiskRead read = reads.start(
+                "a", connection, MIB, new Work(0, null, MIB, () -> false, () -> finished.add("piece"), () -> ""));
         reads.readAhead(connection, 1, () -> finished.add("ahead"));
         tasks.remove().run();
         connection.close();
@@ -96,7 +111,7 @@ class DirectoryReadsTest {
     @Test
     void aFailureIsTheOutcome() {
         StorageFault fault = new StorageFault("EIO", null);
-        reads.start("a", connection, MIB, new Work(0, null, MIB, () -> false, () -> {
+        reads.start("a", connection, MIB, new Work(0, null, MIB, () -> false, () -> false, () -> {
             throw fault;
         }));
         runAll();

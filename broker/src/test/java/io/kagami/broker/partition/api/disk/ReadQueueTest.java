@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 class ReadQueueTest {
     private final Queue<Runnable> tasks = new ArrayDeque<>();
-    private final ReadQueue queue = new ReadQueue(tasks::add);
+    private final ReadQueue queue = new ReadQueue(tasks::add, 2);
     private final List<String> steps = new ArrayList<>();
 
     private ReadQueue.Job job(String name, int count) {
@@ -46,6 +46,23 @@ class ReadQueueTest {
         queue.add("fast", 0, job("fast", 2));
 
         assertThat(runAll()).containsExactly("fast", "fast", "slow");
+    }
+
+    @Test
+    void aConnectionGetsNoFurtherThreadUntilOneOfItsStepsEnds() {
+        queue.add("blocked", 0, () -> {
+            tasks.remove().run();
+            return false;
+        });
+        queue.add("blocked", 1, () -> {
+            assertThat(runAll()).isEmpty();
+            queue.add("other", 0, job("other", 1));
+            assertThat(runAll()).containsExactly("other");
+            return false;
+        });
+        List.of(2, 3, 4).forEach(partition -> queue.add("blocked", partition, job("deferred", 1)));
+
+        assertThat(runAll()).containsExactly("other", "deferred", "deferred", "deferred");
     }
 
     @Test
