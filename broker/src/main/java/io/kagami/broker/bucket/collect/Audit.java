@@ -23,6 +23,8 @@ import io.kagami.log.clean.Pace;
 import io.kagami.mirror.Texts;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.platform.Platform;
+import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -31,6 +33,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,6 +48,7 @@ final class Audit implements BackupScrub, ObjectCheck.Listener {
     private static final long CALL_TIMEOUT_MS = 10_000;
     private static final int ATTEMPTS = 4;
     private static final long RETRY_MS = 10_000;
+    private static final long CURRENT_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long POLL_MS = 200;
     private static final int HEAL_INTERVALS = 4;
     private static final long HEAL_MS_MAX = 300_000;
@@ -56,6 +61,7 @@ final class Audit implements BackupScrub, ObjectCheck.Listener {
     private final HistoryDamage history;
     private final LostRanges lost = new LostRanges();
     private volatile Optional<String> scrubFailure = Optional.empty();
+    private volatile long currentUntilNanos = Platform.nanoTime();
 
     Audit(
             ObjectStore store,
@@ -76,11 +82,26 @@ final class Audit implements BackupScrub, ObjectCheck.Listener {
     public void onFault(Fault fault) throws BucketException {
         new Points(store).confirmLoss(state.get().prefix(), fault.cause());
         history.onFound(fault);
-        if (lost.add(fault)) {
+        if (References.needs(store, currentHead(fault.use().partition()), fault) && lost.add(fault)) {
             LOG.warn(
                     "An object in the bucket is lost, and its offsets will be uploaded again: {}",
                     fault.cause().getMessage());
         }
+    }
+
+    /** A long pass, or a node that was paused, has outdated heads, whose objects may have been replaced and collected since. */
+    private BucketHead currentHead(PartitionId partition) throws BucketException {
+        if (Platform.nanoTime() - currentUntilNanos >= 0) {
+            try {
+                Tasks.orTimeout(cluster.barrier().toCompletableFuture().copy(), CALL_TIMEOUT_MS)
+                        .join();
+            } catch (CompletionException e) {
+                throw new BucketException(
+                        BucketException.Kind.UNAVAILABLE, "", "the metadata may be outdated: " + Causes.rootMessage(e));
+            }
+            currentUntilNanos = Platform.nanoTime() + CURRENT_NANOS;
+        }
+        return state.get().head(partition);
     }
 
     /** The key gets the bytes that it has had, which also mends the older points. */
@@ -227,16 +248,19 @@ final class Audit implements BackupScrub, ObjectCheck.Listener {
     @Override
     public List<NodeFinding> findings() {
         List<NodeFinding> findings = new ArrayList<>();
-        lost.all().stream().limit(Texts.NAMES_MAX).forEach(fault -> cluster.image()
-                .topic(fault.use().partition().topicId())
-                .ifPresent(topic -> findings.add(NodeFinding.ofNode(
-                        Severity.ERROR,
-                        FindingKind.BACKUP,
-                        StatusCode.BACKUP_OBJECT_LOST.of(
-                                fault.key().path(),
-                                fault.use().startOffset(),
-                                fault.use().endOffset() - 1,
-                                topic.name() + "-" + fault.use().partition().partition())))));
+        lost.all().stream()
+                .limit(Texts.NAMES_MAX)
+                .forEach(fault -> cluster.image()
+                        .topic(fault.use().partition().topicId())
+                        .ifPresent(topic -> findings.add(NodeFinding.ofNode(
+                                Severity.ERROR,
+                                FindingKind.BACKUP,
+                                StatusCode.BACKUP_OBJECT_LOST.of(
+                                        fault.key().path(),
+                                        fault.use().startOffset(),
+                                        fault.use().endOffset() - 1,
+                                        topic.name() + "-"
+                                                + fault.use().partition().partition())))));
         history.notice().map(Upkeep::warning).ifPresent(findings::add);
         scrubFailure.ifPresent(reason -> findings.add(Upkeep.warning(StatusCode.BACKUP_NOT_AUDITED.of(reason))));
         return findings;

@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 
 /**
  * The ranges of the heads whose objects are lost. A range has healed once it consists of objects from later rounds than the lost one's, so
- * ranges can be merged, and one that was found in an outdated head does no harm. Thread-safe.
+ * ranges can be merged. Thread-safe.
  */
 final class LostRanges {
     private static final int PER_PARTITION_MAX = 8;

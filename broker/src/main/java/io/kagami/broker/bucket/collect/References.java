@@ -13,9 +13,11 @@ import io.kagami.broker.metadata.core.ObjectRef;
 import io.kagami.broker.metadata.core.PartitionId;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 
@@ -54,6 +56,32 @@ final class References {
         for (Map.Entry<PartitionId, BucketHead> head : heads.entrySet()) {
             walkChunks(store, head.getKey(), head.getValue().chunks(), visitor);
         }
+    }
+
+    /** Whether the head references the fault's object, or may do so through another lost one. */
+    static boolean needs(ObjectStore store, BucketHead head, Fault fault) throws BucketException {
+        Use use = fault.use();
+        Set<ObjectKey> found = new HashSet<>();
+        Visitor visitor = new Visitor() {
+            @Override
+            public boolean enters(ObjectKey key) {
+                found.add(key);
+                return !found.contains(fault.key());
+            }
+
+            @Override
+            public void onBatches(ObjectRef object, List<Use> uses) {
+                found.add(object.key());
+            }
+
+            @Override
+            public void onUnreadable(Fault other) {
+                found.add(fault.key());
+            }
+        };
+        walkChunks(store, use.partition(), head.chunks().within(use.startOffset(), use.endOffset()), visitor);
+        walkTails(store, Map.of(use.partition(), head), visitor);
+        return found.contains(fault.key());
     }
 
     static void walkChunks(ObjectStore store, PartitionId partition, ChunkList chunks, Visitor visitor)
