@@ -10,9 +10,11 @@ import io.kagami.sim.source.Target;
 import io.kagami.sim.source.Transactions;
 import io.kagami.sim.world.LiveHeap;
 import io.kagami.sim.world.Node;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -135,12 +137,12 @@ class HeapEstimatesTest {
             world = started;
             world.configs.put("failover.mode", "covered");
             mirror(1, 10);
-            if (world.leader("__consumer_offsets", 0).id()
-                    == world.coordinator().id()) {
-                world.failOver("__consumer_offsets", 0);
-            }
-            Node groups = world.leader("__consumer_offsets", 0);
-            assertThat(groups.id()).isNotEqualTo(world.coordinator().id());
+            Node groups = world.world.node(world.coordinator().id() % 3 + 1);
+            TopicPartition offsets = new TopicPartition("__consumer_offsets", 0);
+            world.applications.admin.reassign(offsets, List.of(groups.id()));
+            world.await(
+                    "the new leader",
+                    () -> world.topic(offsets.topic()).partition(0).leader() == groups.id());
             for (int group = 0;
                     BrokerAccess.coordinatorBytes(world.coordinator().broker()) < limit * 3 / 4;
                     group++) {
