@@ -84,13 +84,7 @@ public final class Comparison {
                     String id = PREFIX + cases.indexOf(each) + "r" + number;
                     Future<Outcome> outcome = workers.submit(() -> new Outcome(
                             each.place() + " " + each.name() + ", run " + number,
-                            CaseRun.run(
-                                    each,
-                                    number,
-                                    new Side(kafkaPort, kafkaWords, id),
-                                    new Side(kagamiPort, kagamiWords, id),
-                                    allowed,
-                                    PATIENCE)));
+                            differences(each, number, id, kafkaWords, kagamiWords)));
                     outcomes.add(outcome);
                     if (each.place().startsWith(ALONE)) {
                         outcome.get();
@@ -105,6 +99,20 @@ public final class Comparison {
         } finally {
             workers.shutdownNow();
         }
+    }
+
+    /** On a busy machine, Kafka itself can leave a request unanswered. The case then runs once more, with other names. */
+    private List<String> differences(
+            Case each, int number, String id, Map<String, String> kafkaWords, Map<String, String> kagamiWords) {
+        List<String> found = List.of();
+        for (String run : List.of(id, id + "x")) {
+            Side kafka = new Side(kafkaPort, kafkaWords, run);
+            found = CaseRun.run(each, number, kafka, new Side(kagamiPort, kagamiWords, run), allowed, PATIENCE);
+            if (found.isEmpty() || !kafka.wasSilent()) {
+                break;
+            }
+        }
+        return found;
     }
 
     /** Entries of the list of allowed differences that matched nothing or give no reason. */

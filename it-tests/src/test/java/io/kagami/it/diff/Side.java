@@ -36,6 +36,7 @@ final class Side implements AutoCloseable {
     private int saslPort;
     private String user;
     private Object userResponse;
+    private boolean silent;
 
     /** @param run stands for the percent sign in every text of the case */
     Side(int port, Map<String, String> words, String run) {
@@ -63,17 +64,17 @@ final class Side implements AutoCloseable {
 
     /** The answer with the masks on; the real one is kept for later steps. */
     Object receive(Step step) {
-        String connection =
-                switch (step.kind()) {
-                    case WAIT -> step.body().toString();
-                    case MAY_WAIT -> step.name();
-                    default -> sender(step);
-                };
+        String connection = switch (step.kind()) {
+            case WAIT -> step.body().toString();
+            case MAY_WAIT -> step.name();
+            default -> sender(step);
+        };
         try {
             Object answer = own(wire(connection).receive());
             if (connection.equals(USER_STEP)) {
                 userResponse = answer;
             }
+            silent |= answer.equals(Wire.NOTHING);
             if (answer.equals(Wire.CLOSED)) {
                 wires.remove(connection).close();
             }
@@ -95,6 +96,11 @@ final class Side implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /** Whether a request has got no answer. */
+    boolean wasSilent() {
+        return silent;
     }
 
     /** Without what other runs have made meanwhile. */
