@@ -61,7 +61,6 @@ import io.kagami.log.LogStart;
 import io.kagami.log.ProducerMemory;
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.FileDisk;
-import io.kagami.mirror.core.Feature;
 import io.kagami.protocol.BuildInfo;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.platform.SystemPlatform;
@@ -308,8 +307,7 @@ public final class Broker implements AutoCloseable {
         repairs = wired.services().repairs();
         disks.connect(runningMirrors.calls());
         apis.set(wired.clients());
-        network.serve(
-                wired.controller()::handle, () -> cluster.image().brokers().supports(Feature.FORMAT_8));
+        network.serve(wired.controller()::handle);
         bound.writePorts();
         health.notReady("waiting to be unfenced by the controller quorum");
         member.serve(partitions, diskWatch::requiresFencing);

@@ -60,71 +60,6 @@ public record BrokerConfig(
         ClusterConfig cluster,
         List<String> warnings)
         implements StaticConfig {
-    /** The configuration of a single node with the default cluster settings. */
-    public BrokerConfig(
-            int nodeId,
-            String clusterId,
-            List<Listener> listeners,
-            Map<String, HostPort> advertised,
-            List<Path> logDirs,
-            int recoveryThreads,
-            Path metadataDir,
-            int numPartitions,
-            short replicationFactor,
-            boolean autoCreateTopics,
-            boolean deleteTopics,
-            int requestBytesMax,
-            int sendBufferBytes,
-            int receiveBufferBytes,
-            int fetchBytesMax,
-            Map<String, String> topicDefaults,
-            long producerExpiryMs,
-            Groups groups,
-            Transactions transactions,
-            int fetchSessions,
-            HostPort metricsListener,
-            int networkThreads,
-            int partitionLoops,
-            Connections connections,
-            long idleMs,
-            Mirroring mirroring,
-            Cleaning cleaning,
-            Set<String> ignoredChanges,
-            Map<String, BrokerSetting> shown,
-            List<String> warnings) {
-        this(
-                nodeId,
-                clusterId,
-                listeners,
-                advertised,
-                logDirs,
-                recoveryThreads,
-                metadataDir,
-                numPartitions,
-                replicationFactor,
-                autoCreateTopics,
-                deleteTopics,
-                requestBytesMax,
-                sendBufferBytes,
-                receiveBufferBytes,
-                fetchBytesMax,
-                topicDefaults,
-                producerExpiryMs,
-                groups,
-                transactions,
-                fetchSessions,
-                metricsListener,
-                networkThreads,
-                partitionLoops,
-                connections,
-                idleMs,
-                mirroring,
-                cleaning,
-                ignoredChanges,
-                shown,
-                ClusterConfig.singleNode(listeners),
-                warnings);
-    }
 
     /** A host and a port. */
     public record HostPort(String host, int port) {
@@ -169,30 +104,7 @@ public record BrokerConfig(
             long offsetsRetentionMs,
             long offsetsRetentionEveryMs,
             ConsumerLimits consumers,
-            long stateBytesMax) {
-        public Groups(
-                int offsetsPartitions,
-                int sessionTimeoutMinMs,
-                int sessionTimeoutMaxMs,
-                int membersMax,
-                int initialRebalanceDelayMs,
-                int offsetMetadataBytesMax,
-                long offsetsRetentionMs,
-                long offsetsRetentionEveryMs,
-                ConsumerLimits consumers) {
-            this(
-                    offsetsPartitions,
-                    sessionTimeoutMinMs,
-                    sessionTimeoutMaxMs,
-                    membersMax,
-                    initialRebalanceDelayMs,
-                    offsetMetadataBytesMax,
-                    offsetsRetentionMs,
-                    offsetsRetentionEveryMs,
-                    consumers,
-                    0);
-        }
-    }
+            long stateBytesMax) {}
 
     /**
      * Retention and compaction; memory is that of one thread.

@@ -3,13 +3,8 @@ package io.kagami.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.protocol.MirrorMessages.Body;
-import io.kagami.protocol.MirrorMessages.BumpLeaderEpochsRequest;
-import io.kagami.protocol.MirrorMessages.PartitionEpochsResponse;
-import io.kagami.protocol.MirrorMessages.ReadMirrorOffsetsRequest;
-import io.kagami.protocol.MirrorMessages.ReadMirrorOffsetsResponse;
-import io.kagami.protocol.MirrorMessages.ReadMirrorStatesRequest;
-import io.kagami.protocol.MirrorMessages.ReadMirrorStatesResponse;
-import io.kagami.protocol.MirrorMessages.WriteMirrorStatesRequest;
+import io.kagami.protocol.MirrorMessages.NodeMessagesRequest;
+import io.kagami.protocol.MirrorMessages.NodeMessagesResponse;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.PrivateMessage;
 import io.kagami.protocol.codec.PrivateMessages;
@@ -23,6 +18,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.CreateAclsRequestData;
 import org.apache.kafka.common.message.CreateAclsRequestData.AclCreation;
 import org.apache.kafka.common.message.CreateAclsResponseData;
@@ -102,27 +98,25 @@ class ListenerRulesTest {
         return type.cast(((PrivateMessage) client.call(0, PrivateMessages.request(api, body))).body());
     }
 
-    private static List<Short> errorsOfInterBrokerRequests(RawClient client) throws IOException {
-        Body write = new WriteMirrorStatesRequest("m", List.of());
-        Body bump = new BumpLeaderEpochsRequest(List.of());
-        Body states = new ReadMirrorStatesRequest("m", List.of());
-        Body offsets = new ReadMirrorOffsetsRequest("source", List.of());
-        return List.of(
-                call(client, PrivateApi.WRITE_MIRROR_STATES, write, PartitionEpochsResponse.class)
-                        .errorCode(),
-                call(client, PrivateApi.BUMP_LEADER_EPOCHS, bump, PartitionEpochsResponse.class)
-                        .errorCode(),
-                call(client, PrivateApi.READ_MIRROR_STATES, states, ReadMirrorStatesResponse.class)
-                        .errorCode(),
-                call(client, PrivateApi.READ_MIRROR_OFFSETS, offsets, ReadMirrorOffsetsResponse.class)
-                        .errorCode());
+    private short errorOfNodeCalls(RawClient client) throws IOException {
+        client.call(
+                ApiKeys.API_VERSIONS,
+                5,
+                new ApiVersionsRequestData()
+                        .setClientSoftwareName("kagami-broker")
+                        .setClientSoftwareVersion("1")
+                        .setClusterId(broker.cluster().image().clusterId())
+                        .setNodeId(broker.cluster().nodeId()));
+        Body none = new NodeMessagesRequest(null, (short) 0, List.of());
+        return call(client, PrivateApi.NODE_CALLS, none, NodeMessagesResponse.class)
+                .errorCode();
     }
 
     @Test
     void requestsBetweenBrokersAreServedOnTheInterBrokerListenerOnly() throws IOException {
         allowOnlyOnCluster(AclOperation.CLUSTER_ACTION);
-        assertThat(errorsOfInterBrokerRequests(apps)).containsOnly(DENIED);
-        assertThat(errorsOfInterBrokerRequests(brokers)).doesNotContain(DENIED);
+        assertThat(errorOfNodeCalls(apps)).isEqualTo(DENIED);
+        assertThat(errorOfNodeCalls(brokers)).isNotEqualTo(DENIED);
     }
 
     private DescribeClusterResponseData describeControllers() throws IOException {

@@ -7,21 +7,17 @@ import io.kagami.cli.view.Json;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.Table;
 import io.kagami.cli.view.TerminalText;
-import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.BuildInfo;
 import io.kagami.protocol.MirrorMessages.NodeVersionsRequest;
 import io.kagami.protocol.MirrorMessages.NodeVersionsResponse;
 import io.kagami.protocol.PrivateApi;
-import io.kagami.protocol.PrivateMessage;
-import io.kagami.protocol.codec.PrivateMessages;
 import io.kagami.protocol.status.NodeVersion;
 import io.kagami.protocol.status.NodeVersion.State;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -72,7 +68,8 @@ final class VersionCommand implements Callable<Integer> {
         }
         List<NodeVersion> nodes;
         try (Wire wire = connection.connect(clusters)) {
-            NodeVersionsResponse response = describe(wire);
+            NodeVersionsResponse response =
+                    wire.mirrors(API, new NodeVersionsRequest(false), NodeVersionsResponse.class);
             wire.check(response.errorCode(), response.errorMessage(), "Cannot read the versions of the nodes");
             nodes = response.nodes();
         }
@@ -100,26 +97,6 @@ final class VersionCommand implements Callable<Integer> {
         }
     }
 
-    /** During a rolling upgrade, the bootstrap server may not know the request although another broker does. */
-    private static NodeVersionsResponse describe(Wire wire) {
-        NodeVersionsRequest request = new NodeVersionsRequest(false);
-        try {
-            return wire.mirrors(API, request, NodeVersionsResponse.class);
-        } catch (Refused e) {
-            if (!Wire.isUnsupported(e)) {
-                throw e;
-            }
-        }
-        for (int broker : new TreeSet<>(wire.metadata(List.of()).nodes().keySet())) {
-            if (wire.version(broker, API.key()).isPresent()) {
-                return wire.ask(broker, PrivateMessages.request(API, request), reply ->
-                        (NodeVersionsResponse) ((PrivateMessage) reply.body()).body());
-            }
-        }
-        throw new Refused("No broker of the cluster at " + wire.address()
-                + " reports its version. It runs a release before Kagami 0.8.0, or it is not a Kagami cluster.");
-    }
-
     private void print(List<NodeVersion> nodes) {
         Table table = new Table("NODE", "RELEASE", "COMMIT", "FORMAT");
         for (NodeVersion node : nodes) {
@@ -128,7 +105,6 @@ final class VersionCommand implements Callable<Integer> {
                     switch (node.state()) {
                         case REPORTED, UNKNOWN -> Objects.requireNonNullElse(node.version(), "unknown");
                         case UNREACHABLE -> "unreachable";
-                        case EARLIER_RELEASE -> "before 0.8.0";
                     },
                     Objects.requireNonNullElse(node.commit(), "-"),
                     node.formatVersion() < 0 ? "?" : String.valueOf(node.formatVersion()));

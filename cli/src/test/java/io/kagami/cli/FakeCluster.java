@@ -12,7 +12,6 @@ import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.client.ConnectionClosed;
 import io.kagami.protocol.client.Node;
 import io.kagami.protocol.client.Reply;
-import io.kagami.protocol.client.UnsupportedApi;
 import io.kagami.protocol.codec.PrivateMessages;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -43,8 +42,6 @@ public final class FakeCluster implements ClusterClient {
     public boolean closed;
     /** Replaces the response to a dry run. */
     public CompletableFuture<MirrorResponse> dryRun;
-    /** The broker is of a release without operations. */
-    boolean withoutOperations;
 
     /** With its tagged fields. */
     public volatile MirrorTopicsRequest lastCommand;
@@ -74,9 +71,6 @@ public final class FakeCluster implements ClusterClient {
             asked.add(message.body());
         } else if (pollsBeforeResponse.decrementAndGet() == 0) {
             polled.complete(null);
-        }
-        if (withoutOperations && message.api() == PrivateApi.DESCRIBE_MIRROR_OPERATIONS) {
-            return CompletableFuture.failedFuture(new UnsupportedApi("unknown API"));
         }
         Body answer = answers.get(message.api());
         if (answer == null) {

@@ -96,7 +96,6 @@ class HelpTest {
     @CsvSource({
         "mirrors failover, checked against the source for divergence",
         "mirrors drain, Wait for lag 0",
-        "mirrors recover, May delete data",
         "mirrors start, if no common offset is found",
         "mirrors, Retry FAILED partitions",
         "mirrors, failover report",

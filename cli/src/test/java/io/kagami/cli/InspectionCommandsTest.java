@@ -22,10 +22,7 @@ class InspectionCommandsTest {
     private final ShellRun shell = new ShellRun();
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
             --verify                                            | --mirror is missing
             --verify --mirror m --rate 0                        | expected bytes per second above 0
             --verify --mirror m --from-offset 5 --to-offset 5   | --to-offset is exclusive
@@ -55,13 +52,14 @@ class InspectionCommandsTest {
         MirrorFinding finding = new MirrorFinding(severity, "SYNC", null, "group \u001b[2J", null);
         shell.cluster.answers.put(
                 PrivateApi.CHECK_CLUSTER_MIRROR,
-                new CheckClusterMirrorResponse((short) 0, null, 1, 2, -1, List.of(finding), null));
+                new CheckClusterMirrorResponse(
+                        (short) 0, null, 1, 2, -1, List.of(finding), null, null, null, null, null));
 
         assertThat(shell.run("mirrors", "--check", "--mirror", "m", "--max-lag", "5"))
                 .isEqualTo(exitCode);
         assertThat(shell.out()).contains("lag unknown", "SYNC: group").doesNotContain("\u001b");
-        assertThat(shell.cluster.asked)
-                .containsExactly(new MirrorTopicsRequest("m", List.of(), List.of(), List.of("max-lag-ms=5000")));
+        assertThat(shell.cluster.asked).containsExactly(new MirrorTopicsRequest("m", List.of(), List.of(), List.of()));
+        assertThat(shell.cluster.lastCommand.maxLagMs()).isEqualTo(5_000);
         assertThat(shell.run("mirrors", "--check", "--mirror", "m", "--json")).isEqualTo(exitCode);
         assertThat(shell.out()).contains("\"ready\": " + ready, "\"lagMs\": null");
     }

@@ -15,7 +15,6 @@ import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerResponse;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.PrivateApi;
-import io.kagami.protocol.client.AnswerLost;
 import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.MirrorHealth;
 import io.kagami.protocol.status.StatusCode;
@@ -23,7 +22,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
@@ -239,8 +237,7 @@ class MirrorSubcommandsTest {
 
     @Test
     void aReceiptInATerminalFitsOneScreen() {
-        String receipt =
-                """
+        String receipt = """
                 {"topic":"t#","stoppedAtMs":0,"offsetsAgeMs":#000,"differences":["no ACLs"],
                  "partitions":[{"recordsBehind":#,"msBehind":#000,"sourceEndAgeMs":0,"sourceSilent":true}]}""";
         List<String> receipts = IntStream.rangeClosed(1, 50)
@@ -260,8 +257,7 @@ class MirrorSubcommandsTest {
 
     @Test
     void theTotalOfAReceiptFollowsFromItsRows() {
-        String receipt =
-                """
+        String receipt = """
                 {"topic":"t#","stoppedAtMs":#000,
                  "partitions":[{"recordsBehind":2,"msBehind":1000,"sourceEndAgeMs":0}]}""";
         List<String> receipts = IntStream.of(10, 50, 103)
@@ -276,8 +272,7 @@ class MirrorSubcommandsTest {
 
     @Test
     void aReceiptShowsAnUnknownLossAsUnknown() {
-        String receipt =
-                """
+        String receipt = """
                 {"topic":"t","stoppedAtMs":0,
                  "partitions":[{"recordsBehind":-1,"msBehind":-1}]}""";
         shell.cluster.answers.put(
@@ -297,15 +292,5 @@ class MirrorSubcommandsTest {
                 new DescribeMirrorOperationsResponse((short) 0, null, List.of()));
         assertThat(run("wait m abc --json")).isOne();
         assertThat(shell.out()).contains("\"ok\": false", "\"error\": \"RESOURCE_NOT_FOUND\"");
-    }
-
-    @Test
-    void aBrokerWithoutOperationsIsPolledOnce() {
-        shell.cluster.withoutOperations = true;
-        shell.cluster.dryRun = CompletableFuture.failedFuture(new AnswerLost("closed", null));
-        assertThat(run("failover m --topics t --dry-run")).isOne();
-        assertThat(shell.cluster.pollsBeforeResponse)
-                .as("decremented by each poll")
-                .hasValue(-1);
     }
 }

@@ -198,7 +198,8 @@ class MirrorsCommandTest {
                 .isZero();
         assertThat(shell.cluster.asked)
                 .containsExactly(new MirrorTopicsRequest(
-                        "m", List.of("s[0-9]{1,2}", "t"), List.of(), List.of("drain", "dry-run", "timeout-ms=120000")));
+                        "m", List.of("s[0-9]{1,2}", "t"), List.of(), List.of("drain", "dry-run")));
+        assertThat(shell.cluster.lastCommand.timeoutMs()).isEqualTo(120_000);
         assertThat(shell.out()).startsWith("Dry run, nothing was changed.").contains("s1: its lag is 3");
         assertThat(shell.run("mirrors --stop --mirror m --topics t --drain --timeout 25h".split(" ")))
                 .isEqualTo(2);
@@ -273,25 +274,16 @@ class MirrorsCommandTest {
         shell.cluster.answers.put(
                 PrivateApi.RECOVER_MIRROR_TOPICS,
                 new MirrorResponse((short) 0, null, List.of(new TopicResult("t", (short) 0, null)), List.of()));
-        assertThat(shell.run(
-                        "mirrors",
-                        "--recover",
-                        "--mirror",
-                        "m",
-                        "--topics",
-                        "t",
-                        "--truncate-local",
-                        "--accept-config"))
+        assertThat(shell.run("mirrors", "--recover", "--mirror", "m", "--topics", "t", "--truncate-local"))
                 .isZero();
         assertThat(shell.out()).isEqualTo("Recovering 1 topic in mirror m: t\n");
         assertThat(shell.cluster.asked)
-                .containsExactly(new MirrorTopicsRequest(
-                        "m", List.of("t"), List.of(), List.of("truncate-local", "accept-config")));
+                .containsExactly(new MirrorTopicsRequest("m", List.of("t"), List.of(), List.of("truncate-local")));
     }
 
     @Test
     void optionsThatDoNotFitTheActionAreUsageErrors() {
-        for (String option : List.of("--truncate-local", "--from-scratch", "--recopy", "--accept-config")) {
+        for (String option : List.of("--truncate-local", "--from-scratch", "--recopy")) {
             assertThat(shell.run("mirrors", "--stop", "--mirror", "m", "--topics", "t", option))
                     .isEqualTo(2);
         }
@@ -415,17 +407,13 @@ class MirrorsCommandTest {
                                 new MirrorListing("a-to-b", 12, "gx7qT1", "k1:9092,k2:9092", null, null),
                                 new MirrorListing("c", 0, null, "k3:9092", null, null))));
         assertThat(shell.run("mirrors", "--list")).isZero();
-        assertThat(shell.out())
-                .isEqualTo(
-                        """
+        assertThat(shell.out()).isEqualTo("""
                         MIRROR  TOPICS  SOURCE-CLUSTER-ID  SOURCE-BOOTSTRAP-SERVER
                         a-to-b      12  gx7qT1             k1:9092,k2:9092
                         c            0  ?                  k3:9092
                         """);
         assertThat(shell.run("mirrors", "--list", "--json")).isZero();
-        assertThat(shell.out())
-                .isEqualTo(
-                        """
+        assertThat(shell.out()).isEqualTo("""
                         [
                           {
                             "mirror": "a-to-b",
@@ -494,10 +482,7 @@ class MirrorsCommandTest {
 
     /** An interrupted thread ends the watch after its first round. */
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
                     --topics ord.*                  | 1 topic, 2 partitions
                     --topics other                  | 0 topics, 0 partitions
                     --topics all --exclude orders   | 0 topics, 0 partitions
@@ -522,9 +507,7 @@ class MirrorsCommandTest {
     void describePrintsTheColumnsWithUnknownsAsUnknown() {
         describe();
         assertThat(shell.run("mirrors", "--describe", "--mirror", "a-to-b")).isZero();
-        assertThat(shell.out())
-                .isEqualTo(
-                        """
+        assertThat(shell.out()).isEqualTo("""
                         MIRROR  TOPIC   PARTITION  SOURCE-OFFSET  DESTINATION-OFFSET  LAG  STATE
                         a-to-b  orders          0            100                  90   10  MIRRORING
                         a-to-b  orders          1              ?                  50    ?  FAILED
@@ -538,9 +521,7 @@ class MirrorsCommandTest {
         describe();
         assertThat(shell.run("mirrors", "--describe", "--failed", "--topics", "ord.*"))
                 .isZero();
-        assertThat(shell.out())
-                .isEqualTo(
-                        """
+        assertThat(shell.out()).isEqualTo("""
                         MIRROR  TOPIC   PARTITION  STATE   RETRY         ERROR
                         a-to-b  orders          1  FAILED  NonRetryable  the topic was deleted at the source
                         """);
@@ -553,9 +534,7 @@ class MirrorsCommandTest {
     void describeJsonHasNullForWhatIsUnknown() {
         describe();
         assertThat(shell.run("mirrors", "--describe", "--json")).isZero();
-        assertThat(shell.out())
-                .startsWith(
-                        """
+        assertThat(shell.out()).startsWith("""
                         [
                           {
                             "mirror": "a-to-b",
@@ -573,9 +552,7 @@ class MirrorsCommandTest {
                                 "state": "MIRRORING",
                                 "retryAttempt": 0,
                                 "errorMessage": null,
-                        """)
-                .contains(
-                        """
+                        """).contains("""
                                 "partition": 1,
                                 "sourceOffset": null,
                                 "destinationOffset": 50,
@@ -639,15 +616,11 @@ class MirrorsCommandTest {
                         List.of(),
                         List.of()));
         assertThat(shell.run("mirrors", "--describe", "--failed")).isZero();
-        assertThat(shell.out())
-                .isEqualTo(
-                        """
+        assertThat(shell.out()).isEqualTo("""
                         MIRROR  TOPIC  PARTITION  STATE   RETRY  ERROR
                         m       t              0  FAILED  3/20   the disk is full
                         """);
-        assertThat(shell.err())
-                .isEqualTo(
-                        """
+        assertThat(shell.err()).isEqualTo("""
                         Mirror m: connected
                         Mirror m: sync of groups: no coordinator
                         Mirror m: sync of groups: 2 groups

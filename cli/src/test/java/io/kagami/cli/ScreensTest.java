@@ -216,10 +216,11 @@ class ScreensTest {
             String text = Files.readString(page);
             String current = BLOCK.matcher(text).replaceAll(block -> {
                 assertThat(screens).as("%s", page).containsKey(block.group(2));
-                step(block.group(2)).filter(step -> !page.equals(KEPT)).ifPresent(step -> assertThat(
-                                text.substring(0, block.start()))
-                        .as("the command above the screen %s in %s", step.name(), page)
-                        .contains("kagami " + step.command() + "\n"));
+                step(block.group(2))
+                        .filter(step -> !page.equals(KEPT))
+                        .ifPresent(step -> assertThat(text.substring(0, block.start()))
+                                .as("the command above the screen %s in %s", step.name(), page)
+                                .contains("kagami " + step.command() + "\n"));
                 return Matcher.quoteReplacement(block.group(1) + screens.get(block.group(2)) + "```");
             });
             if (Boolean.getBoolean("kagami.docs.update") && !current.equals(text)) {
@@ -544,7 +545,7 @@ class ScreensTest {
         MirrorFinding none = FindingKind.NO_MATCH.of(Severity.ERROR, StatusCode.NO_ACTIVE_TOPIC.of());
         shell.cluster.answers.put(
                 PrivateApi.CHECK_CLUSTER_MIRROR,
-                new CheckClusterMirrorResponse((short) 0, null, 0, 0, -1, List.of(none), null));
+                new CheckClusterMirrorResponse((short) 0, null, 0, 0, -1, List.of(none), null, null, null, null, null));
 
         assertThat(run(shell, "check prod")).isOne();
         assertThat(shell.out()).contains("already failed over").endsWith("Next: kagami mirrors receipt prod\n");
@@ -751,8 +752,7 @@ class ScreensTest {
     private static String receipt(String topic, int stopId, int lost, String more) {
         return """
         {"mirror":"prod","topic":"%s","stopId":%d,"stoppedAtMs":%d,%s,
-         "partitions":[{"partition":0,"recordsBehind":%d,"sourceEndAgeMs":0,"msBehind":500}]}"""
-                .formatted(topic, stopId, Scenario.STOPPED_AT_MS + stopId * 60_000L, more, lost);
+         "partitions":[{"partition":0,"recordsBehind":%d,"sourceEndAgeMs":0,"msBehind":500}]}""".formatted(topic, stopId, Scenario.STOPPED_AT_MS + stopId * 60_000L, more, lost);
     }
 
     @Test
@@ -784,8 +784,7 @@ class ScreensTest {
     @Test
     void aReceiptCountsTruncatedOffsetsWithoutASourceEndAndNotAsRecords() {
         new Scenario(Kind.DEAD_SOURCE, 3).respond(shell.cluster, false);
-        String receipt =
-                """
+        String receipt = """
         {"mirror":"prod","topic":"out","stopId":1,"stoppedAtMs":9000,"cut":{"ageMs":500},
          "partitions":[{"partition":0,"msBehind":500,"truncated":{"offsets":551,"salvaged":true}}]}""";
         shell.cluster.answers.put(

@@ -20,8 +20,6 @@ import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 class StatusCodesTest {
     private static final Notice LATER = new Notice("LATER", Map.of("a", "b"));
@@ -78,17 +76,5 @@ class StatusCodesTest {
                         "connected; differs: " + held.text(),
                         "sync of configs: differs: LATER {a=b}",
                         "sync of configs: warning: " + warning.text());
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"connected", "no connection to the source"})
-    void theStatusFromABrokerWithoutCodesIsShownWithoutAVerdict(String status) {
-        MirrorDescription mirror = Described.withoutCodes("m", (short) 0, null, null, "k:9092", status, List.of());
-
-        run("mirrors --create --mirror m --source k:9092", mirror);
-        assertThat(shell.err()).isEqualTo("Source: " + status + "\n");
-
-        run("mirrors --describe --json", mirror);
-        assertThat(shell.out()).contains(status).doesNotContain("sourceState", "notes");
     }
 }

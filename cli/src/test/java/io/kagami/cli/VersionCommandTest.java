@@ -47,21 +47,19 @@ class VersionCommandTest {
     }
 
     @Test
-    void namesNodesThatAreDownOrOfAnEarlierRelease() {
+    void namesNodesThatAreDown() {
         respond(
                 Errors.NONE,
                 NodeVersion.of(1, new BuildInfo("0.8.0", "1a2b3c4d", 8)),
-                new NodeVersion(2, State.EARLIER_RELEASE, null, null, 7, null),
+                new NodeVersion(2, State.REPORTED, "0.10.0", "5e6f7a8b", 10, null),
                 new NodeVersion(3, State.UNREACHABLE, null, null, -1, "it is fenced"));
 
         assertThat(shell.run("version", "--cluster")).isEqualTo(ExitCode.FAILED);
-        assertThat(shell.out())
-                .isEqualTo(
-                        """
-                        NODE  RELEASE       COMMIT    FORMAT
-                           1  0.8.0         1a2b3c4d       8
-                           2  before 0.8.0  -              7
-                           3  unreachable   -              ?
+        assertThat(shell.out()).isEqualTo("""
+                        NODE  RELEASE      COMMIT    FORMAT
+                           1  0.8.0        1a2b3c4d       8
+                           2  0.10.0       5e6f7a8b      10
+                           3  unreachable  -              ?
                         """);
         assertThat(shell.err()).isEqualTo("Node 3 is down or unreachable: it is fenced\n");
     }

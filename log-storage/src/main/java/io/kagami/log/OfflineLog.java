@@ -1,12 +1,17 @@
 package io.kagami.log;
 
 import io.kagami.log.clean.Cleaned;
+import io.kagami.log.clean.CleaningFailed;
 import io.kagami.log.clean.Compactor;
+import io.kagami.log.clean.Pace;
 import io.kagami.log.clean.core.DirtyRange;
 import io.kagami.log.clean.core.RetentionPlan;
+import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.EpochHistory;
 import io.kagami.log.core.ProducerEntry;
 import io.kagami.log.core.ProducerTable;
+import io.kagami.log.disk.DiskSpace;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
@@ -17,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 
 /** A log that is not open: it has a name, and a reason that every other call answers with. Its files are left as they are. */
 final class OfflineLog implements PartitionLog, LogView {
@@ -274,5 +280,113 @@ final class OfflineLog implements PartitionLog, LogView {
     @Override
     public long maxProducerId() {
         return -1;
+    }
+
+    @Override
+    public Optional<LogIntegrity> integrity() {
+        return Optional.empty();
+    }
+
+    @Override
+    public DiskSpace space() {
+        return DiskSpace.UNLIMITED;
+    }
+
+    @Override
+    public boolean isFlushedBelow(long offset) {
+        return false;
+    }
+
+    @Override
+    public void renewResumePoint() {}
+
+    @Override
+    public CompletionStage<Void> storeResumePoint() {
+        return CompletableFuture.completedFuture(null);
+    }
+
+    @Override
+    public Optional<CompletionStage<Void>> flushSnapshots() {
+        return Optional.empty();
+    }
+
+    @Override
+    public Cleaned compact(
+            Compactor compactor, long nowMs, LongSupplier bound, LongSupplier removalBound, Executor writer)
+            throws CleaningFailed, Pace.Stopped {
+        return compact(compactor, nowMs, () -> Math.min(bound.getAsLong(), removalBound.getAsLong()), writer);
+    }
+
+    @Override
+    public long retainedFrom(long nowMs, long bound) {
+        return view().startOffset();
+    }
+
+    @Override
+    public void onFilledFromCopy() {}
+
+    @Override
+    public void rollIfActive(long baseOffset) {}
+
+    @Override
+    public void keepDigest(StartDigest digest) {}
+
+    @Override
+    public Optional<LogPrefix> evictedPrefix() {
+        return Optional.empty();
+    }
+
+    @Override
+    public boolean download(long bytesMax, long removedEnd, Pace pace, Executor writer)
+            throws IOException, Pace.Stopped {
+        return false;
+    }
+
+    @Override
+    public void readEvictedFrom(RemoteLog copy) {}
+
+    @Override
+    public void evictBelow(long offset) {}
+
+    @Override
+    public void restartAt(LogPrefix prefix, long removedEnd) {
+        throw new StorageFault("log " + name() + " takes no evicted range", null);
+    }
+
+    @Override
+    public void skipTo(int leaderEpoch, long endOffset) {
+        throw new StorageFault("log " + name() + " takes no offset gap", null);
+    }
+
+    @Override
+    public void resetProducers(int leaderEpoch, int aliasNamespace) {
+        resetProducers(leaderEpoch);
+    }
+
+    @Override
+    public void commitOpen(int leaderEpoch, Predicate<ProducerEntry> which) {
+        throw new StorageFault("log " + name() + " takes no COMMIT markers", null);
+    }
+
+    @Override
+    public boolean appendLinked(LogView original, long baseOffset) {
+        return false;
+    }
+
+    @Override
+    public Optional<Appended> appendReplicated(int leaderEpoch, ByteBuffer batches, long leaderRemovedEnd) {
+        return appendMirroredUpTo(leaderEpoch, batches);
+    }
+
+    @Override
+    public Optional<Appended> appendUncached(int leaderEpoch, ByteBuffer batches, CompletionStage<?> keptUntil) {
+        return appendMirroredUpTo(leaderEpoch, batches);
+    }
+
+    @Override
+    public Optional<Appended> appendMirroredUpTo(int leaderEpoch, ByteBuffer batches) {
+        return BatchHeader.maxLeaderEpoch(batches) > leaderEpoch
+                ? Optional.empty()
+                : Optional.of(appendMirrored(batches));
     }
 }

@@ -6,7 +6,6 @@ import io.kagami.log.clean.Compactor;
 import io.kagami.log.clean.Pace;
 import io.kagami.log.clean.core.DirtyRange;
 import io.kagami.log.clean.core.RetentionPlan;
-import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ProducerEntry;
 import io.kagami.log.core.ProducerTable;
 import io.kagami.log.disk.DiskSpace;
@@ -53,11 +52,7 @@ public interface PartitionLog {
     Appended appendMirrored(ByteBuffer batches);
 
     /** As {@link #appendMirrored(ByteBuffer)}. Empty, with nothing written, if a batch has a higher leader epoch. */
-    default Optional<Appended> appendMirroredUpTo(int leaderEpoch, ByteBuffer batches) {
-        return BatchHeader.maxLeaderEpoch(batches) > leaderEpoch
-                ? Optional.empty()
-                : Optional.of(appendMirrored(batches));
-    }
+    Optional<Appended> appendMirroredUpTo(int leaderEpoch, ByteBuffer batches);
 
     /** As {@link #appendMirroredUpTo}, for batches that are not read soon. They may bypass the page cache. */
     default Optional<Appended> appendBacklog(int leaderEpoch, ByteBuffer batches) {
@@ -65,18 +60,14 @@ public interface PartitionLog {
     }
 
     /** As {@link #appendBacklog}. Batches that bypass the page cache {@linkplain LogView#readRecent stay in memory} until the stage completes. */
-    default Optional<Appended> appendUncached(int leaderEpoch, ByteBuffer batches, CompletionStage<?> keptUntil) {
-        return appendMirroredUpTo(leaderEpoch, batches);
-    }
+    Optional<Appended> appendUncached(int leaderEpoch, ByteBuffer batches, CompletionStage<?> keptUntil);
 
     /**
      * As {@link #appendMirroredUpTo}, for batches from the partition's leader. This log then lacks what compaction has removed there.
      *
      * @param leaderRemovedEnd the end offset of the leader's {@link Removals}
      */
-    default Optional<Appended> appendReplicated(int leaderEpoch, ByteBuffer batches, long leaderRemovedEnd) {
-        return appendMirroredUpTo(leaderEpoch, batches);
-    }
+    Optional<Appended> appendReplicated(int leaderEpoch, ByteBuffer batches, long leaderRemovedEnd);
 
     /**
      * Continues this log with a sealed segment of another one, without a copy of its batches. Both logs then have the same file, which neither of them
@@ -85,9 +76,7 @@ public interface PartitionLog {
      * @param original a view of a flushed log
      * @return false if the caller must copy the batches
      */
-    default boolean appendLinked(LogView original, long baseOffset) {
-        return false;
-    }
+    boolean appendLinked(LogView original, long baseOffset);
 
     /** What is known of the producers; to be looked at, not changed. */
     ProducerTable producers();
@@ -101,9 +90,7 @@ public interface PartitionLog {
     List<ProducerEntry> abortOpen(int leaderEpoch);
 
     /** As {@link #abortOpen}, but it appends a COMMIT marker, and only for the open transactions that match. */
-    default void commitOpen(int leaderEpoch, Predicate<ProducerEntry> which) {
-        throw new StorageFault("log " + name() + " takes no COMMIT markers", null);
-    }
+    void commitOpen(int leaderEpoch, Predicate<ProducerEntry> which);
 
     /**
      * Appends the control batch that makes the log forget every producer, here and wherever it is mirrored to; it takes one offset. Not when
@@ -118,17 +105,13 @@ public interface PartitionLog {
      *
      * @param aliasNamespace of their {@link io.kagami.log.core.ProducerAlias}; -1 keeps none
      */
-    default void resetProducers(int leaderEpoch, int aliasNamespace) {
-        resetProducers(leaderEpoch);
-    }
+    void resetProducers(int leaderEpoch, int aliasNamespace);
 
     /**
      * Leaves the offsets below {@code endOffset} unused, unless the log has reached it. The log must end in the reset of this leader epoch, so
      * that the epoch begins below the gap and a replica with records in the gap truncates them.
      */
-    default void skipTo(int leaderEpoch, long endOffset) {
-        throw new StorageFault("log " + name() + " takes no offset gap", null);
-    }
+    void skipTo(int leaderEpoch, long endOffset);
 
     /**
      * Cuts everything at and above the offset; an offset inside a batch cuts the whole batch. The log then ends behind its last batch,
@@ -154,19 +137,17 @@ public interface PartitionLog {
     }
 
     /** As above, for a range that may lack tombstones and markers below {@code removedEnd}. */
-    default void restartAt(LogPrefix prefix, long removedEnd) {
-        throw new StorageFault("log " + name() + " takes no evicted range", null);
-    }
+    void restartAt(LogPrefix prefix, long removedEnd);
 
     /**
      * Durably removes the whole segments below the offset from this disk. The start offset, leader epochs and producers stay. The caller must have
-     * another copy of the records, and must know that the directory has format version 9. The active segment stays, and so does everything from the first
+     * another copy of the records. The active segment stays, and so does everything from the first
      * unresolved damage on. A compacted log evicts nothing.
      */
-    default void evictBelow(long offset) {}
+    void evictBelow(long offset);
 
     /** Later views read their evicted range from this copy. */
-    default void readEvictedFrom(RemoteLog copy) {}
+    void readEvictedFrom(RemoteLog copy);
 
     /**
      * Brings the newest evicted batches back from the {@link RemoteLog}: at most a segment or so many bytes, but at least a chunk. It blocks, so it
@@ -176,15 +157,10 @@ public interface PartitionLog {
      * @param pace is told of each write beforehand
      * @throws NotLocalException if that copy cannot be read
      */
-    default boolean download(long bytesMax, long removedEnd, Pace pace, Executor writer)
-            throws IOException, Pace.Stopped {
-        return false;
-    }
+    boolean download(long bytesMax, long removedEnd, Pace pace, Executor writer) throws IOException, Pace.Stopped;
 
     /** What lets another replica begin at the local start offset. Empty if nothing is evicted, or if that offset is just moving. Any thread. */
-    default Optional<LogPrefix> evictedPrefix() {
-        return Optional.empty();
-    }
+    Optional<LogPrefix> evictedPrefix();
 
     /** Moves the log start up (never down, never above the end); whole segments below it are deleted. */
     void advanceStart(long startOffset);
@@ -194,7 +170,7 @@ public interface PartitionLog {
      *
      * @throws IllegalArgumentException if the offset lies outside the log
      */
-    default void keepDigest(StartDigest digest) {}
+    void keepDigest(StartDigest digest);
 
     /** As {@link #advanceStart}, and durably: somebody wants these records gone, whatever happens. */
     void deleteBelow(long offset);
@@ -203,10 +179,10 @@ public interface PartitionLog {
     void rollIfDue(long nowMs);
 
     /** Ends the segment with this base offset, if it is the active one and has a batch. */
-    default void rollIfActive(long baseOffset) {}
+    void rollIfActive(long baseOffset);
 
     /** The log has received its batches from a copy that is never compacted. Size retention then counts them only after their compaction. */
-    default void onFilledFromCopy() {}
+    void onFilledFromCopy();
 
     /** Forgets producers that have been idle for as long as the options say; how many. Never one with an open transaction. */
     int expireProducers(long nowMs);
@@ -225,9 +201,7 @@ public interface PartitionLog {
      *
      * @throws NotLocalException from both methods, if only a part of the evicted range can go, and its chunks are unknown
      */
-    default long retainedFrom(long nowMs, long bound) {
-        return view().startOffset();
-    }
+    long retainedFrom(long nowMs, long bound);
 
     /**
      * What there is to compact, empty when {@code cleanup.policy} does not say so. Any thread.
@@ -253,11 +227,8 @@ public interface PartitionLog {
      *
      * @param removalBound tombstones and transaction markers at or above it stay even if they have expired; asked before each new segment
      */
-    default Cleaned compact(
-            Compactor compactor, long nowMs, LongSupplier bound, LongSupplier removalBound, Executor writer)
-            throws CleaningFailed, Pace.Stopped {
-        return compact(compactor, nowMs, () -> Math.min(bound.getAsLong(), removalBound.getAsLong()), writer);
-    }
+    Cleaned compact(Compactor compactor, long nowMs, LongSupplier bound, LongSupplier removalBound, Executor writer)
+            throws CleaningFailed, Pace.Stopped;
 
     void reconfigure(LogOptions options);
 
@@ -277,28 +248,22 @@ public interface PartitionLog {
      * Flushes the pending producer snapshots on another thread, so that a deletion of segments need not wait for the disk. A snapshot that
      * cannot be written stays pending, and the deletion tries it again. Empty if none is pending.
      */
-    default Optional<CompletionStage<Void>> flushSnapshots() {
-        return Optional.empty();
-    }
+    Optional<CompletionStage<Void>> flushSnapshots();
 
     /**
      * Flushes the log on another thread, and stores its state so that a start need not read the batches up to here. It does nothing if that would
      * save little. The stage fails with a {@link StorageFault} if the flush takes the log offline.
      */
-    default CompletionStage<Void> storeResumePoint() {
-        return CompletableFuture.completedFuture(null);
-    }
+    CompletionStage<Void> storeResumePoint();
 
     /**
      * Stores a new resume point if a truncation has removed it, and waits for the disk. A failover truncates many logs, and a start after a crash
      * would read each of them whole.
      */
-    default void renewResumePoint() {}
+    void renewResumePoint();
 
     /** Whether all records below the offset are known to be on disk. Any thread. */
-    default boolean isFlushedBelow(long offset) {
-        return false;
-    }
+    boolean isFlushedBelow(long offset);
 
     /** Whether {@code flush.messages} wants what was appended on disk before it is answered. */
     boolean flushDue();
@@ -307,9 +272,7 @@ public interface PartitionLog {
     boolean offline();
 
     /** Whether it is offline only because a {@link LogStart} has not opened it yet. The open log is another object. */
-    default boolean isLoading() {
-        return false;
-    }
+    boolean isLoading();
 
     /** Why it is offline; empty when it is not. */
     Optional<StorageFault> fault();
@@ -321,12 +284,8 @@ public interface PartitionLog {
     void retire();
 
     /** The free space of its log directory. The log does not consult it: a writer claims its bytes before it appends. Any thread. */
-    default DiskSpace space() {
-        return DiskSpace.UNLIMITED;
-    }
+    DiskSpace space();
 
     /** Empty for a log that could not be opened. Any thread. */
-    default Optional<LogIntegrity> integrity() {
-        return Optional.empty();
-    }
+    Optional<LogIntegrity> integrity();
 }

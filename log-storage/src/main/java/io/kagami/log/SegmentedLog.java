@@ -1243,4 +1243,9 @@ final class SegmentedLog implements PartitionLog {
         onChanged.accept(this);
         return fault;
     }
+
+    @Override
+    public boolean isLoading() {
+        return false;
+    }
 }

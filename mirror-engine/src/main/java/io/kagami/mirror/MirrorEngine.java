@@ -2,16 +2,13 @@ package io.kagami.mirror;
 
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.core.StopRequest;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.protocol.MirrorMessages.ListKeptRecordsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
-import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.SourceCheck;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -21,15 +18,9 @@ import org.apache.kafka.common.Uuid;
  * Facade of the engine; thread-safe, nothing blocks. The broker calls {@link #apply} after every metadata change that touches mirrors.
  */
 public interface MirrorEngine extends AutoCloseable {
-    /** Checks a configuration without contacting anyone; throws {@link io.kagami.mirror.ports.LocalCluster.Refused} that names key and reason. */
-    void check(String mirror, Map<String, String> configs);
 
     /** The set of mirrors that should exist now; starts, re-configures and ends mirror loops. Topics and desired states are re-read through the port. */
     void apply(Collection<MirrorSpec> mirrors);
-
-    /** Resolves names, patterns or {@code all} at the source and creates or re-starts the topics here. */
-    CompletionStage<List<TopicResult>> start(
-            String mirror, List<String> topics, List<String> exclude, Set<Permit> permits);
 
     CompletionStage<List<TopicResult>> pause(String mirror, List<String> topics, List<String> exclude);
 
@@ -39,19 +30,9 @@ public interface MirrorEngine extends AutoCloseable {
     CompletionStage<List<TopicResult>> recover(
             String mirror, List<String> topics, List<String> exclude, Set<Permit> permits, List<String> keptIds);
 
-    /** Completes when every partition of the matched topics is STOPPED and writable. */
-    CompletionStage<List<TopicResult>> stop(
-            String mirror, List<String> topics, List<String> exclude, Set<Permit> permits);
-
-    /** As the other {@code stop}, with a timeout for a drain, and with warnings in the response. */
-    default CompletionStage<MirrorResponse> stop(String mirror, StopRequest request) {
-        return stop(mirror, request.topics(), request.exclude(), request.permits())
-                .thenApply(results -> new MirrorResponse((short) 0, null, results, List.of()));
-    }
-
     CompletionStage<MirrorDescription> describe(String mirror, boolean withPartitions);
 
-    /** The salvage files of deleted mirrors and of no mirror. Requires format version 10, as does the next. */
+    /** The salvage files of deleted mirrors and of no mirror. */
     CompletionStage<ListKeptRecordsResponse> unownedFiles(TopicRequest topics);
 
     CompletionStage<List<TopicResult>> removeUnownedFiles(List<String> keptIds);

@@ -3,7 +3,6 @@ package io.kagami.protocol;
 import io.kagami.protocol.Api.Visibility;
 import java.util.Collections;
 import java.util.Map;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
@@ -37,19 +36,7 @@ public final class ApiVersionsAnswer {
             "transaction.version",
             (short) 2)));
 
-    /** An older node could not read the records of these. */
-    private static final Set<String> AFTER_UPGRADE = Set.of("share.version", "streams.version");
-
     private ApiVersionsAnswer() {}
-
-    /**
-     * The level of one of the {@link #FEATURES}.
-     *
-     * @param upgraded whether all nodes have format version 8
-     */
-    public static short level(String feature, boolean upgraded) {
-        return upgraded || !AFTER_UPGRADE.contains(feature) ? FEATURES.get(feature) : 0;
-    }
 
     /**
      * Of the features those are reported that say how groups and producers speak: {@code group.version=1} is the consumer protocol
@@ -60,10 +47,9 @@ public final class ApiVersionsAnswer {
      * @param request the body; empty when the version is not ours
      * @param clusterId of this cluster
      * @param nodeId of this broker
-     * @param upgraded see {@link #level}
      */
     public static ApiVersionsResponseData build(
-            short version, ApiVersionsRequestData request, String clusterId, int nodeId, boolean upgraded) {
+            short version, ApiVersionsRequestData request, String clusterId, int nodeId) {
         Api self = ApiTable.find(ApiTable.API_VERSIONS);
         ApiVersionsResponseData answer = new ApiVersionsResponseData();
         if (version < self.min() || version > self.max()) {
@@ -89,17 +75,13 @@ public final class ApiVersionsAnswer {
                             .setMaxVersion((short) 1));
         }
         if (version >= NAMED_FROM) {
-            // Clients keep the features with the highest epoch.
-            answer.setFinalizedFeaturesEpoch(upgraded ? 1 : 0);
-            FEATURES.forEach((name, level) -> {
-                if (level(name, upgraded) > 0) {
-                    answer.finalizedFeatures()
-                            .add(new FinalizedFeatureKey()
-                                    .setName(name)
-                                    .setMinVersionLevel(level)
-                                    .setMaxVersionLevel(level));
-                }
-            });
+            // Clients keep the features with the highest epoch, and earlier releases have reported fewer with 0.
+            answer.setFinalizedFeaturesEpoch(1);
+            FEATURES.forEach((name, level) -> answer.finalizedFeatures()
+                    .add(new FinalizedFeatureKey()
+                            .setName(name)
+                            .setMinVersionLevel(level)
+                            .setMaxVersionLevel(level)));
         }
         if (version >= FROM_ZERO_FROM) {
             FEATURES.forEach((name, level) -> answer.supportedFeatures()
@@ -111,7 +93,7 @@ public final class ApiVersionsAnswer {
         return answer;
     }
 
-    /** Whether the response states that the broker is Kagami. The first release does not state it. */
+    /** Whether the response states that the broker is Kagami. Other vendors also use API keys from 10000 on, so a listed key proves nothing. */
     public static boolean namesKagami(ApiVersionsResponseData response) {
         return response.supportedFeatures().find(KAGAMI) != null;
     }

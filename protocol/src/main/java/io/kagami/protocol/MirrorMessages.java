@@ -160,12 +160,12 @@ public final class MirrorMessages {
      * @param operationId of a start or stop; null lets the broker choose one
      * @param timeoutMs of a drain or a handover, or null
      * @param maxLagMs the lag that a check accepts, or null
-     * @param offsetGap the offsets that a failover skips, or null for an estimate. It needs the option {@code offset-gap}, which an earlier release refuses.
-     * @param latestOffsets stands for the option {@code latest-offsets}, which earlier releases would refuse although they do what it asks
-     * @param overrides the options {@code covered-offsets} and {@code no-offset-gap}, of which the same is true
+     * @param offsetGap the offsets that a failover skips, or null for an estimate. It needs the option {@code offset-gap}.
+     * @param latestOffsets stands for the option {@code latest-offsets} in a request from the CLI of 0.10.0
+     * @param overrides the options {@code covered-offsets} and {@code no-offset-gap} from that CLI
      * @param toTimeMs the time to which an undo returns the topics, or null
      * @param keptIds the items that an accept removes, or the counts that a recover confirms; empty for all that the topics have now
-     * @param sourceConfig with which an undo logs in to the source, or null. It needs the option {@code source-config}, which an earlier release refuses.
+     * @param sourceConfig with which an undo logs in to the source, or null. It needs the option {@code source-config}.
      */
     public record MirrorTopicsRequest(
             String mirror,
@@ -182,7 +182,7 @@ public final class MirrorMessages {
             @Tag(7) List<String> keptIds,
             @Tag(8) SourceConfig sourceConfig)
             implements MirrorRequest {
-        /** Begins the option that carries {@code timeoutMs} to and from releases without that field. */
+        /** Begins the option with which the CLI of 0.10.0 repeats {@code timeoutMs}. */
         public static final String TIMEOUT_OPTION = "timeout-ms=";
 
         /** The same for {@code maxLagMs}. */
@@ -203,19 +203,6 @@ public final class MirrorMessages {
                 String operationId,
                 Long timeoutMs,
                 Long maxLagMs) {
-            this(mirror, topics, exclude, options, operationId, timeoutMs, maxLagMs, null, false);
-        }
-
-        public MirrorTopicsRequest(
-                String mirror,
-                List<String> topics,
-                List<String> exclude,
-                List<String> options,
-                String operationId,
-                Long timeoutMs,
-                Long maxLagMs,
-                Long offsetGap,
-                boolean latestOffsets) {
             this(
                     mirror,
                     topics,
@@ -224,33 +211,9 @@ public final class MirrorMessages {
                     operationId,
                     timeoutMs,
                     maxLagMs,
-                    offsetGap,
-                    latestOffsets,
-                    List.of());
-        }
-
-        public MirrorTopicsRequest(
-                String mirror,
-                List<String> topics,
-                List<String> exclude,
-                List<String> options,
-                String operationId,
-                Long timeoutMs,
-                Long maxLagMs,
-                Long offsetGap,
-                boolean latestOffsets,
-                List<String> overrides) {
-            this(
-                    mirror,
-                    topics,
-                    exclude,
-                    options,
-                    operationId,
-                    timeoutMs,
-                    maxLagMs,
-                    offsetGap,
-                    latestOffsets,
-                    overrides,
+                    null,
+                    false,
+                    List.of(),
                     null,
                     List.of(),
                     null);
@@ -307,20 +270,6 @@ public final class MirrorMessages {
                     sourceConfig);
         }
 
-        public MirrorTopicsRequest withOverrides(List<String> others) {
-            return new MirrorTopicsRequest(
-                    mirror,
-                    topics,
-                    exclude,
-                    options,
-                    operationId,
-                    timeoutMs,
-                    maxLagMs,
-                    offsetGap,
-                    latestOffsets,
-                    others);
-        }
-
         public MirrorTopicsRequest withOffsetGap(Long offsets) {
             return new MirrorTopicsRequest(
                     mirror,
@@ -332,12 +281,10 @@ public final class MirrorMessages {
                     maxLagMs,
                     offsets,
                     latestOffsets,
-                    overrides);
-        }
-
-        public MirrorTopicsRequest withLatestOffsets(boolean latest) {
-            return new MirrorTopicsRequest(
-                    mirror, topics, exclude, options, operationId, timeoutMs, maxLagMs, offsetGap, latest, overrides);
+                    overrides,
+                    toTimeMs,
+                    keptIds,
+                    sourceConfig);
         }
 
         /** Includes the options that have fields of their own. */
@@ -362,7 +309,11 @@ public final class MirrorMessages {
                     take(flags, TIMEOUT_OPTION, timeoutMs),
                     take(flags, MAX_LAG_OPTION, maxLagMs),
                     offsetGap,
-                    false);
+                    false,
+                    List.of(),
+                    toTimeMs,
+                    keptIds,
+                    sourceConfig);
         }
 
         private static Long take(List<String> options, String prefix, Long field) {
@@ -479,7 +430,7 @@ public final class MirrorMessages {
     public record ListClusterMirrorsResponse(
             short errorCode, @Nullable String errorMessage, List<MirrorListing> mirrors) implements ResponseBody {}
 
-    /** @param sourceStatus as in {@link MirrorDescription}; null if the broker does not report it */
+    /** @param sourceStatus as in {@link MirrorDescription} */
     public record MirrorListing(
             String mirror,
             int topics,
@@ -502,7 +453,7 @@ public final class MirrorMessages {
     /**
      * @param texts JSON, version 1, one object each
      * @param nextOffset where to go on; -1 at the end
-     * @param states one for each text; empty for receipts, and from a release without acknowledgements
+     * @param states one for each text; empty for receipts
      * @param mayBeStale on the first page, whether the node could not confirm with the quorum that its view is current
      */
     public record ReadMirrorLedgerResponse(
@@ -551,10 +502,6 @@ public final class MirrorMessages {
     public record ScrubRequest(List<Integer> nodes, long bytesPerSecond, boolean forwarded) implements Body {
         /** A slower pass would hold up the following ones for years. */
         public static final long BYTES_PER_SECOND_MIN = 100_000;
-
-        public ScrubRequest(List<Integer> nodes, long bytesPerSecond) {
-            this(nodes, bytesPerSecond, false);
-        }
     }
 
     /** @param losses the cluster's unacknowledged lost ranges */
@@ -574,22 +521,13 @@ public final class MirrorMessages {
             boolean force,
             boolean dryRun,
             @Tag(0) boolean hasClusterId)
-            implements Body {
-        public ImportUsersRequest(
-                SourceUsers input, List<String> replace, boolean prune, boolean force, boolean dryRun) {
-            this(input, replace, prune, force, dryRun, false);
-        }
-    }
+            implements Body {}
 
     public record ImportUsersResponse(
             short errorCode,
             @Nullable String errorMessage,
             List<ImportedUser> users,
-            @Tag(0) List<Notice> notices) implements ResponseBody {
-        public ImportUsersResponse(short errorCode, String errorMessage, List<ImportedUser> users) {
-            this(errorCode, errorMessage, users, List.of());
-        }
-    }
+            @Tag(0) List<Notice> notices) implements ResponseBody {}
 
     public record ImportedUser(String name, Outcome outcome) {
         public enum Outcome {
@@ -617,61 +555,6 @@ public final class MirrorMessages {
             List<NodeVersion> nodes,
             @Tag(0) List<MirrorFinding> certificates)
             implements ResponseBody {}
-
-    /**
-     * The stored states of a mirror's partitions.
-     *
-     * @param topicIds empty: all of the mirror
-     */
-    public record ReadMirrorStatesRequest(String mirror, List<Uuid> topicIds) implements Body {}
-
-    public record ReadMirrorStatesResponse(
-            short errorCode, @Nullable String errorMessage, List<StoredMirrorState> states) implements ResponseBody {}
-
-    /**
-     * State of one partition, as {@code __mirror_state} has it.
-     *
-     * @param leaderEpoch of the partition's leader who writes it
-     * @param stateEpoch of what is stored; 0 = nothing is
-     * @param state 0 to 8, as in mirror-engine's table
-     * @param previousState as {@code state}; -1 = none
-     * @param retryAttempt -1 = permanent failure
-     */
-    public record StoredMirrorState(
-            Uuid topicId,
-            int partition,
-            int leaderEpoch,
-            int stateEpoch,
-            int state,
-            int previousState,
-            int retryAttempt,
-            @Nullable String errorMessage) {}
-
-    /** Each is stored if its state epoch is the stored one, and its leader epoch is not lower than the stored one. */
-    public record WriteMirrorStatesRequest(String mirror, List<StoredMirrorState> states) implements MirrorRequest {}
-
-    /** Answer of WriteMirrorStates and BumpLeaderEpochs. */
-    public record PartitionEpochsResponse(
-            short errorCode, @Nullable String errorMessage, List<PartitionEpoch> partitions) implements ResponseBody {}
-
-    /** @param epoch the state epoch, or leader epoch, that there is now; -1 with an error */
-    public record PartitionEpoch(
-            Uuid topicId,
-            int partition,
-            short errorCode,
-            @Nullable String errorMessage,
-            int epoch) {}
-
-    /** Where mirrors from a cluster were stopped last. */
-    public record ReadMirrorOffsetsRequest(String sourceClusterId, List<Uuid> topicIds) implements Body {}
-
-    public record ReadMirrorOffsetsResponse(
-            short errorCode, @Nullable String errorMessage, List<MirroredPosition> positions) implements ResponseBody {}
-
-    /** Leader epochs are raised to at least these. */
-    public record BumpLeaderEpochsRequest(List<LeaderEpochBump> partitions) implements Body {}
-
-    public record LeaderEpochBump(Uuid topicId, int partition, int leaderEpoch) {}
 
     /**
      * @param mirrors empty: all
@@ -741,7 +624,7 @@ public final class MirrorMessages {
      * @param retryAttemptsMax after so many attempts a partition's failure is permanent; 0 = none is made
      * @param losses what the loss ledger has of the mirror
      * @param check null unless it was requested
-     * @param health null with an error, and from a release without status codes
+     * @param health null with an error
      * @param pushes the topics that are pushed to the mirror's cluster, with the states of {@code PushState}. The source offsets of their partitions
      *     are the target's, and {@code mirroredBytes} counts the pushed bytes.
      */
@@ -862,7 +745,6 @@ public final class MirrorMessages {
      *
      * @param kind the name of a {@link FindingKind}, possibly one of a later release
      * @param topic null if it concerns no single topic
-     * @param notice null from a release without status codes
      */
     public record MirrorFinding(
             Severity severity,
@@ -910,29 +792,7 @@ public final class MirrorMessages {
             List<MirrorFinding> findings,
             @Tag(0) boolean hasBucket,
             @Tag(1) List<SourceAbility> abilities)
-            implements ResponseBody {
-        public PlanClusterMirrorResponse(
-                short errorCode,
-                String errorMessage,
-                String sourceClusterId,
-                int sourceBrokers,
-                int replicationFactor,
-                String startPosition,
-                List<PlannedTopic> topics,
-                List<MirrorFinding> findings) {
-            this(
-                    errorCode,
-                    errorMessage,
-                    sourceClusterId,
-                    sourceBrokers,
-                    replicationFactor,
-                    startPosition,
-                    topics,
-                    findings,
-                    false,
-                    null);
-        }
-    }
+            implements ResponseBody {}
 
     /**
      * A feature that depends on the source.
@@ -958,11 +818,7 @@ public final class MirrorMessages {
             int partitions,
             long bytes,
             String detail,
-            @Tag(0) Long localBytes) {
-        public PlannedTopic(String topic, String action, int partitions, long bytes, String detail) {
-            this(topic, action, partitions, bytes, detail, null);
-        }
-    }
+            @Tag(0) Long localBytes) {}
 
     /**
      * @param lagMs the largest of the checked partitions, or -1 if one is unknown
@@ -985,28 +841,6 @@ public final class MirrorMessages {
             @Tag(3) LoginReport logins,
             @Tag(4) List<SourceAbility> abilities)
             implements ResponseBody {
-        public CheckClusterMirrorResponse(
-                short errorCode,
-                String errorMessage,
-                int topics,
-                int partitions,
-                long lagMs,
-                List<MirrorFinding> findings,
-                Long offsetsAgeMs,
-                CutStatus cut) {
-            this(errorCode, errorMessage, topics, partitions, lagMs, findings, offsetsAgeMs, cut, null, null, null);
-        }
-
-        public CheckClusterMirrorResponse(
-                short errorCode,
-                String errorMessage,
-                int topics,
-                int partitions,
-                long lagMs,
-                List<MirrorFinding> findings,
-                Long offsetsAgeMs) {
-            this(errorCode, errorMessage, topics, partitions, lagMs, findings, offsetsAgeMs, null);
-        }
 
         public CheckClusterMirrorResponse with(String otherMessage, List<MirrorFinding> otherFindings) {
             return new CheckClusterMirrorResponse(
@@ -1151,7 +985,7 @@ public final class MirrorMessages {
      * @param errorMessage what the last round could not do, or null
      * @param lastSuccessAgoMs age of the last round without an error, -1 when there was none
      * @param notes sentences on what was left out or waits for an operator
-     * @param details the notes as data; null for a drain, and from a release without status codes
+     * @param details the notes as data; null for a drain and for hung disks
      */
     public record MirrorSync(
             String name,

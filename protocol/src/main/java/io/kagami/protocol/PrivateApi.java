@@ -6,7 +6,6 @@ import io.kagami.protocol.MirrorMessages.AlterClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.ApplyClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.ApplyClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.Body;
-import io.kagami.protocol.MirrorMessages.BumpLeaderEpochsRequest;
 import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DeleteClusterMirrorRequest;
@@ -27,7 +26,6 @@ import io.kagami.protocol.MirrorMessages.NodeMessagesRequest;
 import io.kagami.protocol.MirrorMessages.NodeMessagesResponse;
 import io.kagami.protocol.MirrorMessages.NodeVersionsRequest;
 import io.kagami.protocol.MirrorMessages.NodeVersionsResponse;
-import io.kagami.protocol.MirrorMessages.PartitionEpochsResponse;
 import io.kagami.protocol.MirrorMessages.PlanClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.PollNodeMessagesRequest;
@@ -36,19 +34,17 @@ import io.kagami.protocol.MirrorMessages.ReadKeptRangeRequest;
 import io.kagami.protocol.MirrorMessages.ReadKeptRangeResponse;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerResponse;
-import io.kagami.protocol.MirrorMessages.ReadMirrorOffsetsRequest;
-import io.kagami.protocol.MirrorMessages.ReadMirrorOffsetsResponse;
-import io.kagami.protocol.MirrorMessages.ReadMirrorStatesRequest;
-import io.kagami.protocol.MirrorMessages.ReadMirrorStatesResponse;
 import io.kagami.protocol.MirrorMessages.ReadProduceJournalsResponse;
 import io.kagami.protocol.MirrorMessages.ScrubRequest;
 import io.kagami.protocol.MirrorMessages.ScrubResponse;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsRequest;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsResponse;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorTopicsResponse;
-import io.kagami.protocol.MirrorMessages.WriteMirrorStatesRequest;
 import io.kagami.protocol.MirrorMessages.WriteProduceJournalRequest;
 import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Kagami's own APIs, each with its key, latest version, request and response. Keys are consecutive, and all versions are flexible. */
 public enum PrivateApi {
@@ -62,11 +58,6 @@ public enum PrivateApi {
     DESCRIBE_CLUSTER_MIRRORS(10007, 0, DescribeClusterMirrorsRequest.class, DescribeClusterMirrorsResponse.class),
     RECOVER_MIRROR_TOPICS(10008, 0, MirrorTopicsRequest.class, MirrorResponse.class),
     READ_MIRROR_LEDGER(10009, 0, ReadMirrorLedgerRequest.class, ReadMirrorLedgerResponse.class),
-    /** Between brokers, as the next three. */
-    READ_MIRROR_STATES(10010, 0, ReadMirrorStatesRequest.class, ReadMirrorStatesResponse.class),
-    WRITE_MIRROR_STATES(10011, 0, WriteMirrorStatesRequest.class, PartitionEpochsResponse.class),
-    READ_MIRROR_OFFSETS(10012, 0, ReadMirrorOffsetsRequest.class, ReadMirrorOffsetsResponse.class),
-    BUMP_LEADER_EPOCHS(10013, 0, BumpLeaderEpochsRequest.class, PartitionEpochsResponse.class),
     /** From clients. As IncrementalAlterConfigs on a mirror, without Kafka's limit of 32,767 bytes per value. */
     ALTER_CLUSTER_MIRROR(10014, 0, AlterClusterMirrorRequest.class, MirrorResponse.class),
     /** Between nodes, on the controller listener only. */
@@ -102,7 +93,8 @@ public enum PrivateApi {
     READ_PRODUCE_JOURNALS(10039, 0, ReadKeptRangeRequest.class, ReadProduceJournalsResponse.class),
     WRITE_PRODUCE_JOURNAL(10040, 0, WriteProduceJournalRequest.class, MirrorResponse.class);
 
-    private static final PrivateApi[] VALUES = values();
+    private static final Map<Short, PrivateApi> BY_KEY =
+            Stream.of(values()).collect(Collectors.toUnmodifiableMap(PrivateApi::key, api -> api));
 
     private final short key;
     private final short latestVersion;
@@ -143,8 +135,7 @@ public enum PrivateApi {
 
     /** The api of a key, or null when the key is not private. */
     public static PrivateApi find(short key) {
-        int at = key - CREATE_CLUSTER_MIRROR.key;
-        return at >= 0 && at < VALUES.length ? VALUES[at] : null;
+        return BY_KEY.get(key);
     }
 
     /** Whether the response waits for a {@code MirrorOperation}. */

@@ -9,7 +9,6 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
-import java.util.List;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.junit.jupiter.api.Test;
@@ -27,7 +26,7 @@ class ApiVersionsAnswerTest {
 
     @Test
     void everyPublicRowIsListedAndProduceFromZero() {
-        ApiVersionsResponseData answer = ApiVersionsAnswer.build((short) 4, request("librdkafka"), "c", 1, true);
+        ApiVersionsResponseData answer = ApiVersionsAnswer.build((short) 4, request("librdkafka"), "c", 1);
         assertThat(answer.errorCode()).isZero();
         assertThat(answer.apiKeys()).hasSize(PUBLIC);
         assertThat(answer.apiKeys().find((short) 0).minVersion()).isZero();
@@ -42,15 +41,15 @@ class ApiVersionsAnswerTest {
 
     @Test
     void privateKeysAreShownToOurOwnClientsAlone() {
-        assertThat(ApiVersionsAnswer.build((short) 3, request("kagami"), "c", 1, true)
+        assertThat(ApiVersionsAnswer.build((short) 3, request("kagami"), "c", 1)
                         .apiKeys()
                         .find((short) 10_000))
                 .isNotNull();
-        assertThat(ApiVersionsAnswer.build((short) 3, request("Kagami"), "c", 1, true)
+        assertThat(ApiVersionsAnswer.build((short) 3, request("Kagami"), "c", 1)
                         .apiKeys()
                         .find((short) 10_000))
                 .isNull();
-        assertThat(ApiVersionsAnswer.build((short) 0, new ApiVersionsRequestData(), "c", 1, true)
+        assertThat(ApiVersionsAnswer.build((short) 0, new ApiVersionsRequestData(), "c", 1)
                         .apiKeys())
                 .hasSize(PUBLIC);
     }
@@ -69,7 +68,7 @@ class ApiVersionsAnswerTest {
             })
     void aClientThatMeansAnotherClusterIsSentAway(short version, String cluster, int node, short error) {
         ApiVersionsRequestData request = request("a").setClusterId(cluster).setNodeId(node);
-        ApiVersionsResponseData answer = ApiVersionsAnswer.build(version, request, "c", 1, true);
+        ApiVersionsResponseData answer = ApiVersionsAnswer.build(version, request, "c", 1);
         assertThat(answer.errorCode()).isEqualTo(error);
         assertThat(answer.apiKeys().isEmpty()).isEqualTo(error != 0);
     }
@@ -79,9 +78,9 @@ class ApiVersionsAnswerTest {
     void badSoftwareNamesAreInvalid(String name, String version) {
         ApiVersionsRequestData request =
                 new ApiVersionsRequestData().setClientSoftwareName(name).setClientSoftwareVersion(version);
-        assertThat(ApiVersionsAnswer.build((short) 3, request, "c", 1, true).errorCode())
+        assertThat(ApiVersionsAnswer.build((short) 3, request, "c", 1).errorCode())
                 .isEqualTo((short) 42);
-        assertThat(ApiVersionsAnswer.build((short) 2, request, "c", 1, true).errorCode())
+        assertThat(ApiVersionsAnswer.build((short) 2, request, "c", 1).errorCode())
                 .isZero();
     }
 
@@ -99,7 +98,7 @@ class ApiVersionsAnswerTest {
             Request request = server.readInbound();
             assertThat(request.version()).isEqualTo((short) 99);
             ApiVersionsResponseData answer =
-                    ApiVersionsAnswer.build(request.version(), (ApiVersionsRequestData) request.body(), "c", 1, true);
+                    ApiVersionsAnswer.build(request.version(), (ApiVersionsRequestData) request.body(), "c", 1);
             request.release();
             server.writeOutbound(new Response(request, answer));
             ByteBuf bytes = server.readOutbound();
@@ -115,18 +114,5 @@ class ApiVersionsAnswerTest {
     void anAnswerWithoutBodySendsNothing() {
         EmbeddedChannel server = new EmbeddedChannel(new ServerCodec());
         assertThat(server.writeOutbound(new Response(null, null))).isFalse();
-    }
-
-    @Test
-    void shareGroupsAndStreamsGroupsAreEnabledByTheUpgrade() {
-        ApiVersionsResponseData before = ApiVersionsAnswer.build((short) 4, request("java"), "c", 1, false);
-        ApiVersionsResponseData after = ApiVersionsAnswer.build((short) 4, request("java"), "c", 1, true);
-        for (String feature : List.of("share.version", "streams.version")) {
-            assertThat(before.supportedFeatures().find(feature).maxVersion()).isEqualTo((short) 1);
-            assertThat(before.finalizedFeatures().find(feature)).isNull();
-            assertThat(after.finalizedFeatures().find(feature).maxVersionLevel())
-                    .isEqualTo((short) 1);
-        }
-        assertThat(after.finalizedFeaturesEpoch()).isGreaterThan(before.finalizedFeaturesEpoch());
     }
 }

@@ -6,7 +6,6 @@ import io.kagami.protocol.Printable;
 import io.kagami.protocol.Request;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.message.UpdateFeaturesRequestData;
 import org.apache.kafka.common.message.UpdateFeaturesRequestData.FeatureUpdateKey;
 import org.apache.kafka.common.message.UpdateFeaturesResponseData;
@@ -22,11 +21,8 @@ final class FeaturesHandler {
     private static final byte UNSAFE_DOWNGRADE = 3;
 
     private final int nodeId;
-    private final BooleanSupplier upgraded;
 
-    /** @param upgraded whether all nodes have format version 8 */
-    FeaturesHandler(int nodeId, BooleanSupplier upgraded) {
-        this.upgraded = upgraded;
+    FeaturesHandler(int nodeId) {
         this.nodeId = nodeId;
     }
 
@@ -65,10 +61,7 @@ final class FeaturesHandler {
                     ? "Feature " + Printable.shorten(update.feature()) + " not found."
                     : "Local controller " + nodeId + " does not support this feature.";
         }
-        short level = ApiVersionsAnswer.level(update.feature(), upgraded.getAsBoolean());
-        if (level == 0 && update.maxVersionLevel() != 0) {
-            return "The feature is enabled automatically once all nodes are upgraded.";
-        }
+        short level = ApiVersionsAnswer.FEATURES.get(update.feature());
         return update.maxVersionLevel() == level
                 ? null
                 : "Local controller " + nodeId + " only supports version " + level + ", which is fixed here.";

@@ -3,7 +3,6 @@ package io.kagami.broker.admin;
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.network.api.Handler;
 import io.kagami.mirror.config.admission.ConfigAdmission;
-import io.kagami.mirror.core.Feature;
 import java.util.Map;
 import java.util.function.BiPredicate;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -24,8 +23,7 @@ public final class MetadataApis {
         ConfigHandler configs = new ConfigHandler(cluster, options);
         AlterConfigsHandler alterations = new AlterConfigsHandler(cluster, options, admission);
         ReassignmentsHandler reassignments = new ReassignmentsHandler(cluster);
-        FeaturesHandler features = new FeaturesHandler(
-                cluster.nodeId(), () -> cluster.image().brokers().supports(Feature.FORMAT_8));
+        FeaturesHandler features = new FeaturesHandler(cluster.nodeId());
 
         return Map.ofEntries(
                 Map.entry(ApiKeys.METADATA.id, metadata::metadata),

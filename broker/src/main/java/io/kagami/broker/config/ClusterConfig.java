@@ -41,55 +41,6 @@ public record ClusterConfig(
         int minIsr,
         boolean uncleanElection,
         RaftConfig.Timeouts quorumTimeouts) {
-    /** With the default timeouts of the quorum. */
-    public ClusterConfig(
-            boolean broker,
-            boolean controller,
-            Map<Integer, String> voters,
-            List<String> bootstrapServers,
-            BrokerConfig.Listener controllerListener,
-            String controllerAddress,
-            String interBrokerListener,
-            String rack,
-            int heartbeatIntervalMs,
-            int sessionTimeoutMs,
-            long replicaLagMaxMs,
-            int fetchWaitMaxMs,
-            int fetchPartitionBytesMax,
-            int fetchResponseBytesMax,
-            int fetchers,
-            boolean controlledShutdown,
-            long leaderRebalanceIntervalMs,
-            int offsetsReplicationFactor,
-            int transactionsReplicationFactor,
-            int mirrorStateReplicationFactor,
-            int minIsr,
-            boolean uncleanElection) {
-        this(
-                broker,
-                controller,
-                voters,
-                bootstrapServers,
-                controllerListener,
-                controllerAddress,
-                interBrokerListener,
-                rack,
-                heartbeatIntervalMs,
-                sessionTimeoutMs,
-                replicaLagMaxMs,
-                fetchWaitMaxMs,
-                fetchPartitionBytesMax,
-                fetchResponseBytesMax,
-                fetchers,
-                controlledShutdown,
-                leaderRebalanceIntervalMs,
-                offsetsReplicationFactor,
-                transactionsReplicationFactor,
-                mirrorStateReplicationFactor,
-                minIsr,
-                uncleanElection,
-                RaftConfig.Timeouts.DEFAULT);
-    }
 
     /** The defaults: a cluster of one node without a controller listener. */
     public static ClusterConfig singleNode(List<BrokerConfig.Listener> listeners) {

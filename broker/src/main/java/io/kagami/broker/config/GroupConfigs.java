@@ -9,7 +9,6 @@ import io.kagami.broker.metadata.MetadataErrors;
 import io.kagami.broker.metadata.core.ConfigRecord.GroupConfigChanged;
 import io.kagami.broker.metadata.core.Refusal;
 import io.kagami.broker.metadata.core.StoredGroupConfigs;
-import io.kagami.mirror.core.Feature;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -54,8 +53,10 @@ public final class GroupConfigs {
     public Map<String, String> overrides(StoredGroupConfigs stored) {
         Map<String, String> overrides = new HashMap<>(stored.own());
         GroupSettings settings = stored.synced().isEmpty() ? GroupSettings.DEFAULT : settings();
-        stored.synced().keySet().forEach(name -> GroupKey.find(name)
-                .ifPresent(key -> overrides.putIfAbsent(name, settings.value(key, stored.synced()))));
+        stored.synced()
+                .keySet()
+                .forEach(name -> GroupKey.find(name)
+                        .ifPresent(key -> overrides.putIfAbsent(name, settings.value(key, stored.synced()))));
         return overrides;
     }
 
@@ -117,11 +118,6 @@ public final class GroupConfigs {
         }
         if (refusal == null) {
             refusal = problem(ConfigEdits.after(own(group), changes));
-        }
-        if (refusal == null
-                && !cluster.image().brokers().supports(Feature.GROUP_PROTOCOLS)
-                && changes.keySet().stream().anyMatch(key -> !key.startsWith("consumer."))) {
-            refusal = invalid("The configs of share groups and streams groups need all nodes to be upgraded.");
         }
         if (refusal != null || validateOnly) {
             return CompletableFuture.completedFuture(refusal);

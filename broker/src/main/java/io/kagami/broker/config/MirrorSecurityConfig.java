@@ -1,6 +1,5 @@
 package io.kagami.broker.config;
 
-import io.kagami.broker.BrokerConfig;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.security.SecurityPolicy;
@@ -24,11 +23,6 @@ public record MirrorSecurityConfig(
         List<String> allowedClasses,
         List<String> allowedJaasOptions,
         List<Path> pluginPath) {
-
-    /** The released signature of {@link #from}. */
-    public static MirrorSecurityConfig of(BrokerConfig config) {
-        return from(config);
-    }
 
     public static MirrorSecurityConfig from(StaticConfig config) {
         String keyFile = BrokerKey.MIRROR_KEY_FILE.valueIn(config);

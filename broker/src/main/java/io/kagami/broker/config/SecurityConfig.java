@@ -44,11 +44,6 @@ public record SecurityConfig(
     private static final Set<String> ZOOKEEPER_AUTHORIZERS =
             Set.of("kafka.security.authorizer.AclAuthorizer", "kafka.security.auth.SimpleAclAuthorizer");
 
-    /** The released signature of {@link #from}. */
-    public static SecurityConfig of(BrokerConfig config) {
-        return from(config);
-    }
-
     public static SecurityConfig from(StaticConfig config) {
         UnaryOperator<String> file =
                 key -> config.shown().containsKey(key) ? config.shown().get(key).inFile() : null;

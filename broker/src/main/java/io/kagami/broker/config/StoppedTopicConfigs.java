@@ -2,7 +2,6 @@ package io.kagami.broker.config;
 
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.TopicImage;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.sync.configs.core.DestinationConfigs;
 import io.kagami.mirror.sync.configs.core.HeldRecords;
 import io.kagami.mirror.sync.configs.core.RetentionRules;
@@ -46,8 +45,7 @@ public record StoppedTopicConfigs(ClusterImage image, TopicImage topic, UnaryOpe
             changes.putAll(onRelease());
         }
         // With the synced retention and compaction, a restore can undo just a client's change.
-        if (image.brokers().supports(Feature.LAST_COPY)
-                && !topic.configs().containsKey(RetentionRules.ACCEPTED)
+        if (!topic.configs().containsKey(RetentionRules.ACCEPTED)
                 && changes.keySet().stream().anyMatch(RetentionRules.CLEANING_KEYS::contains)) {
             changes.put(RetentionRules.ACCEPTED, RetentionRules.encodeAccepted(before()::value));
         }
@@ -56,7 +54,7 @@ public record StoppedTopicConfigs(ClusterImage image, TopicImage topic, UnaryOpe
 
     /** The changes without which the end of the topic's hold would start a policy that the source has dropped. */
     public Map<String, String> onRelease() {
-        return SourcePolicy.onRelease(before(), image.brokers().supports(Feature.SOURCE_POLICY));
+        return SourcePolicy.onRelease(before());
     }
 
     /** Present if the changes take the topic's policy away because its hold ends. */

@@ -3,7 +3,6 @@ package io.kagami.broker.config;
 import io.kagami.broker.api.BrokerSetting;
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.core.OwnTopics;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.sync.configs.core.Offloading;
 import java.util.Map;
 import java.util.Objects;
@@ -22,9 +21,7 @@ public record TieringRules(Cluster cluster, ConfigContext context) {
         if (setting == null || !Offloading.isTrue(setting.inFile())) {
             return Optional.of("Tiered storage is disabled on this cluster; " + Offloading.SET_UP + ".");
         }
-        return cluster.image().brokers().supports(Feature.BUCKET)
-                ? Optional.empty()
-                : Optional.of("Tiered storage needs the same release on every node; finish the upgrade first.");
+        return Optional.empty();
     }
 
     /** The overrides must have passed {@link TopicConfigs#problem}. */

@@ -11,6 +11,7 @@ import io.kagami.protocol.platform.Platform;
 import io.kagami.raft.Quorum;
 import io.kagami.raft.StoreFault;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -20,6 +21,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
@@ -30,7 +32,7 @@ import org.slf4j.LoggerFactory;
 final class ClusterJoin {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterJoin.class);
     private static final long POLL_MS = 200;
-    /** A controller of an older release replaces no voter. */
+    /** A quorum that cannot replace the voter now does so later, and must not keep the node from serving. */
     private static final long REPLACEMENT_WAIT_MS = 15_000;
 
     private static final Set<Errors> RETRIED =
@@ -89,29 +91,17 @@ final class ClusterJoin {
     }
 
     /**
-     * Returns the new broker epoch.
+     * Returns the new broker epoch, once no registered node is older than the previous release. The rest of the program relies on that.
      *
-     * @param patienceMs how long the session of a previous process with the same id and another directory may last under one controller. Each new
-     *     controller starts the sessions again, and none expires without a controller
+     * @param patienceMs how long the session of a stopped process may last under one controller
      */
     long register(Registration node, long cleanEpoch, long patienceMs) {
-        long deadline = Platform.nanoTime() + TimeUnit.MILLISECONDS.toNanos(patienceMs);
-        long term = cluster.quorum().term();
+        refuseRunningOldNodes(node, patienceMs);
+        awaitSessions(
+                () -> inAnotherDirectory(node).stream().toList(),
+                patienceMs,
+                holders -> link.onIdInUse(holders.getFirst().registration(), node));
         Optional<BrokerImage> predecessor = inAnotherDirectory(node);
-        while (predecessor.isPresent() && !predecessor.get().fenced() && Platform.nanoTime() - deadline < 0) {
-            Quorum quorum = cluster.quorum();
-            if (quorum.leaderId() < 0) {
-                link.onWaiting(quorum);
-            } else {
-                link.onIdInUse(predecessor.get().registration(), node);
-            }
-            if (quorum.leaderId() < 0 || quorum.term() != term) {
-                term = quorum.term();
-                deadline = Platform.nanoTime() + TimeUnit.MILLISECONDS.toNanos(patienceMs);
-            }
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MS));
-            predecessor = inAnotherDirectory(node);
-        }
         try {
             long epoch = await(() -> cluster.propose(new BrokerRegistered(node, cleanEpoch)))
                     .brokers()
@@ -121,10 +111,88 @@ final class ClusterJoin {
                     node.id(),
                     replaced.registration().directoryId()));
             awaitReplacement(node);
+            awaitUpgrades(node);
             return epoch;
         } catch (Refused e) {
             throw new StoreFault(e.getMessage(), e);
         }
+    }
+
+    /**
+     * Waits until these nodes are fenced, and returns those that have kept their sessions. Each new controller starts the sessions again, and none
+     * expires without a controller.
+     */
+    private List<BrokerImage> awaitSessions(
+            Supplier<List<BrokerImage>> nodes, long patienceMs, Consumer<List<BrokerImage>> onWaiting) {
+        long deadline = Platform.nanoTime() + TimeUnit.MILLISECONDS.toNanos(patienceMs);
+        long term = cluster.quorum().term();
+        while (true) {
+            List<BrokerImage> unfenced =
+                    nodes.get().stream().filter(each -> !each.fenced()).toList();
+            Quorum quorum = cluster.quorum();
+            if (quorum.leaderId() < 0 || quorum.term() != term) {
+                term = quorum.term();
+                deadline = Platform.nanoTime() + TimeUnit.MILLISECONDS.toNanos(patienceMs);
+            }
+            if (unfenced.isEmpty() || Platform.nanoTime() - deadline >= 0) {
+                return unfenced;
+            }
+            if (quorum.leaderId() < 0) {
+                link.onWaiting(quorum);
+            } else {
+                onWaiting.accept(unfenced);
+            }
+            pause();
+        }
+    }
+
+    /**
+     * The last nodes of a stopped cluster had no quorum to be fenced by, so only a session that lasts shows a running node. This node has neither
+     * registered nor opened a log yet, so its former release can start again.
+     */
+    private void refuseRunningOldNodes(Registration node, long patienceMs) {
+        List<BrokerImage> running = awaitSessions(
+                () -> tooOldFor(node),
+                patienceMs,
+                unfenced -> link.onStatus("checking that " + named(unfenced) + " stopped"));
+        if (!running.isEmpty()) {
+            throw new StoreFault("This node cannot join, because " + named(running) + " running a release before "
+                    + Registration.PREVIOUS_RELEASE
+                    + ". Stop all nodes, upgrade them and start them. To upgrade one node at a time, first go to "
+                    + Registration.PREVIOUS_RELEASE
+                    + ". This node has not converted its data.");
+        }
+    }
+
+    /** A dead node that has replicas cannot be unregistered, but an empty one can take its place. */
+    private void awaitUpgrades(Registration node) {
+        for (List<BrokerImage> old = tooOldFor(node); !old.isEmpty(); old = tooOldFor(node)) {
+            link.onStatus(
+                    "waiting for all nodes to start with this release, because " + named(old)
+                            + " registered with one before "
+                            + Registration.PREVIOUS_RELEASE
+                            + ". For a node that is lost, start one with its node.id and empty directories, which you can unregister afterwards.");
+            pause();
+        }
+    }
+
+    private List<BrokerImage> tooOldFor(Registration node) {
+        return cluster.image().brokers().tooOldFor(node.version()).stream()
+                .filter(other -> other.id() != node.id())
+                .toList();
+    }
+
+    private static String named(List<BrokerImage> nodes) {
+        return nodes.size() == 1
+                ? "node " + nodes.getFirst().id() + " is"
+                : "the nodes " + nodes.stream().map(BrokerImage::id).toList() + " are";
+    }
+
+    private void pause() {
+        if (cluster.failed() || Thread.currentThread().isInterrupted()) {
+            throw new IllegalStateException("The start has ended while it waited for other nodes");
+        }
+        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MS));
     }
 
     /** An operator who sees this node ready may stop the next one, so it first takes over its former voter's place. */
@@ -133,7 +201,7 @@ final class ClusterJoin {
         long deadline = Platform.nanoTime() + TimeUnit.MILLISECONDS.toNanos(REPLACEMENT_WAIT_MS);
         boolean controller = link.config(node.id(), directoryId).voterRole();
         while (controller && awaitsSeat(node.id()) && !cluster.failed() && Platform.nanoTime() - deadline < 0) {
-            link.onReplacingVoter();
+            link.onStatus("replacing the voter of this node's former metadata directory");
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MS));
         }
     }
@@ -146,9 +214,10 @@ final class ClusterJoin {
     }
 
     private Optional<BrokerImage> inAnotherDirectory(Registration node) {
-        return cluster.image().brokers().node(node.id()).filter(other -> !other.registration()
-                .directoryId()
-                .equals(node.directoryId()));
+        return cluster.image()
+                .brokers()
+                .node(node.id())
+                .filter(other -> !other.registration().directoryId().equals(node.directoryId()));
     }
 
     /** Repeats the proposal until it has an outcome. */

@@ -46,6 +46,6 @@ public interface QuorumLink extends Transport {
     /** Called repeatedly while a node with the same ID and another directory has a session. An exception ends the start. */
     void onIdInUse(Registration holder, Registration self);
 
-    /** Called repeatedly while a registered node waits to replace the voter of its former directory. */
-    default void onReplacingVoter() {}
+    /** Called repeatedly while a starting node waits for something else. The status continues "This node is". */
+    default void onStatus(String status) {}
 }

@@ -297,7 +297,7 @@ public final class RaftCluster implements Cluster {
     }
 
     /**
-     * Registers this node, fenced, and returns its broker epoch once the image has it. Blocks.
+     * Registers this node, fenced, and returns its broker epoch once the image has it and has no node of a release before the previous one. Blocks.
      *
      * @param patienceMs how long to wait for the session of another process with the same node id to end
      * @throws StoreFault if the cluster refuses the node
@@ -483,7 +483,10 @@ public final class RaftCluster implements Cluster {
     @Override
     public void close() {
         try (loop) {
-            if (startOutcome.isDone() && !failed) {
+            // The former release of a node that was refused may be unable to read a new snapshot.
+            if (startOutcome.isDone()
+                    && !failed
+                    && applied().brokers().tooOldFor(Registration.VERSION).isEmpty()) {
                 raft.closeWithSnapshot();
             } else if (raft != null) {
                 raft.close();

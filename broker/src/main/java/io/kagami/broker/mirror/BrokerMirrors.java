@@ -17,7 +17,6 @@ import io.kagami.broker.mirror.api.LoginCheck;
 import io.kagami.broker.mirror.api.MirrorHandler;
 import io.kagami.broker.mirror.api.PushHandler;
 import io.kagami.broker.mirror.api.ScrubHandler;
-import io.kagami.broker.mirror.api.StateHandler;
 import io.kagami.broker.mirror.api.VersionHandler;
 import io.kagami.broker.mirror.kept.NodeKeptRanges;
 import io.kagami.broker.mirror.ledger.KnownDamage;
@@ -39,7 +38,6 @@ import io.kagami.broker.storage.repair.Repairs;
 import io.kagami.broker.storage.scrub.ClusterScrub;
 import io.kagami.mirror.config.EngineOptions;
 import io.kagami.mirror.config.admission.ConfigAdmission;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.SourceCommit;
 import io.kagami.mirror.credentials.MirrorCredentials;
@@ -50,7 +48,6 @@ import io.kagami.mirror.ports.BackupPoints;
 import io.kagami.mirror.ports.BrokerPorts;
 import io.kagami.mirror.ports.ClientWrite;
 import io.kagami.mirror.ports.LocalCluster;
-import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalConfigs;
 import io.kagami.mirror.runtime.Inspections;
 import io.kagami.mirror.runtime.RunningMirrors;
@@ -70,7 +67,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -207,13 +203,9 @@ public final class BrokerMirrors implements AutoCloseable {
 
     /**
      * Records a lost range. What the running nodes still know of an internal topic is written again first, so that no check passes on state that
-     * a restart would lose. Fails during a rolling upgrade, because an earlier release cannot load a ledger with such an entry.
+     * a restart would lose.
      */
     public CompletionStage<Void> onLoss(Repairs.Damage lost) {
-        if (!cluster.image().brokers().supports(Feature.FORMAT_8)) {
-            return CompletableFuture.failedFuture(new Refused(
-                    Errors.UNSUPPORTED_VERSION.code(), "the ledger records lost ranges once all nodes are upgraded"));
-        }
         CompletionStage<Void> rewritten = switch (lost.topic()) {
             case OwnTopics.MIRROR_STATE -> states.rewrite(lost.partition());
             case OffsetsTopic.NAME -> groups.rewrite(lost.partition());
@@ -349,7 +341,6 @@ public final class BrokerMirrors implements AutoCloseable {
                         verifications::verify),
                 new LedgerHandler(cluster, ledger),
                 ranges,
-                new StateHandler(cluster, states, local),
                 scrubs,
                 versions,
                 calls::handle);

@@ -4,7 +4,6 @@ import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.log.LogOptions;
 import io.kagami.mirror.MirrorSpec;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.cut.core.CutHold;
 import io.kagami.protocol.platform.Platform;
 import java.util.List;
@@ -103,13 +102,12 @@ public final class CleaningGate {
 
     /** Null unless the partition is read-only, and its mirror keeps a cut. */
     private static String mirrorWithCut(ClusterImage image, Uuid topicId, int partition) {
-        // A coordinator of an earlier release keeps no cut, and would never send the holds.
         return image.topic(topicId)
                 .filter(topic -> topic.mirror() != null
                         && partition < topic.partitions()
                         && topic.partition(partition).mirroring().readOnly())
                 .map(topic -> image.mirrors().get(topic.mirror()))
-                .filter(mirror -> mirror.keepsCut() && image.brokers().supports(Feature.FAILOVER_OPTIONS))
+                .filter(MirrorSpec::keepsCut)
                 .map(MirrorSpec::name)
                 .orElse(null);
     }

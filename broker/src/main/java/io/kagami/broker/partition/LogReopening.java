@@ -12,7 +12,6 @@ import io.kagami.log.LogName;
 import io.kagami.log.LogOptions;
 import io.kagami.log.PartitionLog;
 import io.kagami.log.StorageFault;
-import io.kagami.mirror.core.Feature;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -160,9 +159,7 @@ public final class LogReopening {
     /** Whether the bucket has a copy that the next round would replace with the empty log, unless the metadata records the loss. */
     private boolean hasUnclaimedCopy(LocalPartition partition) {
         BucketHead head = image.get().bucket().head(partition.id());
-        return image.get().brokers().supports(Feature.BUCKET_REFILL)
-                && head.endOffset() > head.offloadedEnd()
-                && !head.refillDue();
+        return head.endOffset() > head.offloadedEnd() && !head.refillDue();
     }
 
     /** A log may be missing or an older copy, which the metadata must have recorded before the replica goes online. */

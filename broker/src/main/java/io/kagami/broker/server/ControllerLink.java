@@ -105,7 +105,7 @@ public final class ControllerLink implements QuorumLink {
                             + " voter has its metadata directory any more, restore one from a backup and run kagami storage recover"
                             + " on that node, or empty the data directories of all nodes to start a new cluster, which loses all records.");
         }
-        report(("waiting for the controller quorum. " + String.join(" ", reasons)).strip());
+        onStatus(("waiting for the controller quorum. " + String.join(" ", reasons)).strip());
     }
 
     private void checkOwnLogin() {
@@ -118,7 +118,7 @@ public final class ControllerLink implements QuorumLink {
     /** A duplicate that only waited would take over the ID if its holder were restarted meanwhile, so it fails once the holder responds. */
     @Override
     public void onIdInUse(Registration holder, Registration self) {
-        report("waiting for the session of another node with node.id " + self.id()
+        onStatus("waiting for the session of another node with node.id " + self.id()
                 + " to expire. Unless this node replaces that one, stop it and give it an unused node.id.");
         if (!Collections.disjoint(holder.endpoints().values(), self.endpoints().values())) {
             // The probe could reach this process.
@@ -136,11 +136,7 @@ public final class ControllerLink implements QuorumLink {
     }
 
     @Override
-    public void onReplacingVoter() {
-        report("replacing the voter of this node's former metadata directory");
-    }
-
-    private void report(String status) {
+    public void onStatus(String status) {
         onStatus.accept(status);
         if (Platform.nanoTime() - warningDueNanos >= 0) {
             warningDueNanos = Platform.nanoTime() + TimeUnit.SECONDS.toNanos(WARN_EVERY_SECONDS);

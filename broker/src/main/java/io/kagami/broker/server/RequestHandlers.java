@@ -85,7 +85,6 @@ import io.kagami.log.disk.DiskWatch;
 import io.kagami.log.disk.FileDisk;
 import io.kagami.log.disk.WatchedDisk;
 import io.kagami.mirror.config.admission.ConfigAdmission;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.protocol.platform.Platform;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
@@ -355,10 +354,7 @@ public final class RequestHandlers {
     }
 
     private Handler apiVersions() {
-        Handler versions = new ApiVersionsHandler(
-                () -> cluster.image().clusterId(),
-                config.nodeId(),
-                () -> cluster.image().brokers().supports(Feature.FORMAT_8));
+        Handler versions = new ApiVersionsHandler(() -> cluster.image().clusterId(), config.nodeId());
         return (request, session) -> versions.handle(request, session)
                 .thenApply(response -> node.network().recognizePeer(request, session, response));
     }

@@ -12,7 +12,6 @@ import io.kagami.broker.network.check.NodeFinding;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.config.MirrorConfig;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.sync.configs.core.SubstituteConfigs;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.platform.Platform;
@@ -125,8 +124,7 @@ public final class RetentionDeclaration implements AutoCloseable {
         for (MirrorSpec mirror : image.mirrors().values()) {
             Predicate<String> excluded = MirrorConfig.stored(mirror.configs()).propertiesExclude()::includes;
             for (TopicImage topic : image.topicsOf(mirror.name()).values()) {
-                Map<String, String> added = SubstituteConfigs.keeping(
-                        present, topic.configs(), excluded, image.brokers().supports(Feature.SUBSTITUTE_CONFIGS));
+                Map<String, String> added = SubstituteConfigs.keeping(present, topic.configs(), excluded);
                 if (topic.mirrored() && !added.isEmpty() && changes.size() < PROPOSALS_MAX) {
                     changes.add(new TopicConfigChanged(topic.id(), added));
                 }

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class FeaturesHandlerTest {
     private static final int SAFE_DOWNGRADE = 2;
 
-    private final FeaturesHandler handler = new FeaturesHandler(1, () -> true);
+    private final FeaturesHandler handler = new FeaturesHandler(1);
 
     private static Request request(ApiMessage body, int version) {
         return new Request(

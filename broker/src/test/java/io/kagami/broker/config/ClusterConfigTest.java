@@ -54,7 +54,8 @@ class ClusterConfigTest {
                         3,
                         3,
                         ReplicationPolicy.UNSET,
-                        false));
+                        false,
+                        RaftConfig.Timeouts.DEFAULT));
         assertThat(config.warnings()).isEmpty();
     }
 

@@ -87,13 +87,6 @@ class CleaningGateTest {
     }
 
     @Test
-    void nothingIsHeldWhileANodeOfAnEarlierReleaseCanBeTheCoordinator() {
-        mirror(5, true);
-
-        assertThat(hold(0)).isEqualTo(CutHold.NONE);
-    }
-
-    @Test
     void aRecordStaysUntilAComparisonHasBegunAfterItsAppend() {
         mirror(Registration.VERSION, false);
         gate.onCompared(ID, List.of(5L));

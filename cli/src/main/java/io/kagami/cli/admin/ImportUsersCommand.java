@@ -86,7 +86,8 @@ final class ImportUsersCommand extends AdminCommand {
                             List.of(),
                             false,
                             true,
-                            true));
+                            true,
+                            false));
             boolean prunes = prune || (!noPrune && inputs.isWhole() && !locksOutMovedApplications(wire, input));
             response = send(wire, request(input, prunes, dryRun));
         }

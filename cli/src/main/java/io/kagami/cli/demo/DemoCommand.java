@@ -49,7 +49,7 @@ public final class DemoCommand implements Callable<Integer> {
     private String source;
 
     @Option(
-            names = {"--command-config", "--source-config"},
+            names = "--command-config",
             paramLabel = "FILE",
             description = "With --source: Kafka client properties with the TLS and SASL settings of that cluster.")
     private Path commandConfig;

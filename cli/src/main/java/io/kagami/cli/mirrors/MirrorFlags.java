@@ -28,7 +28,7 @@ record MirrorFlags(CommandLine line, Function<String, CommandLine> subcommands) 
     private static final List<String> ACTIONS = words(
             "--create --start --pause --resume --stop --recover --delete --list --describe --receipt --plan --verify --check --operations --wait");
     private static final List<String> SWITCHES =
-            words("--broker-paths --truncate-local --from-scratch --recopy --accept-config --dry-run --force"
+            words("--broker-paths --truncate-local --from-scratch --recopy --dry-run --force"
                     + " --consistent --covered-offsets --latest-offsets --failed --compacted --json --verbose");
     private static final List<String> VALUED =
             words("--mirror-config --source --start-position --topics --exclude --timeout --watch --partitions"

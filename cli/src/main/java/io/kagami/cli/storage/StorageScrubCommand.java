@@ -182,7 +182,7 @@ public final class StorageScrubCommand implements Callable<Integer> {
     }
 
     private ScrubResponse send(Wire wire, PrivateApi api, List<Integer> ids) {
-        ScrubResponse response = wire.mirrors(api, new ScrubRequest(ids, rate), ScrubResponse.class);
+        ScrubResponse response = wire.mirrors(api, new ScrubRequest(ids, rate, false), ScrubResponse.class);
         wire.check(
                 response.errorCode(),
                 response.errorMessage(),

@@ -94,15 +94,6 @@ public final class VerifyReport {
 
     /** The records of each topic. */
     public Table table() {
-        return table("not compared");
-    }
-
-    /** The table for scripts, which expect one word and take an empty topic as identical. */
-    public Table fixedTable() {
-        return table(scope.hasOffsets() ? "-" : "yes");
-    }
-
-    private Table table(String nothingCompared) {
         Table table = new Table("TOPIC", "PARTITIONS", "OFFSETS", "BYTES", "IDENTICAL");
         partitions.stream()
                 .collect(Collectors.groupingBy(
@@ -116,11 +107,11 @@ public final class VerifyReport {
                         Numbers.count(ofTopic.stream()
                                 .mapToLong(PartitionProgress::bytes)
                                 .sum()),
-                        verdict(ofTopic, nothingCompared)));
+                        verdict(ofTopic)));
         return table;
     }
 
-    private String verdict(List<PartitionProgress> ofTopic, String nothingCompared) {
+    private String verdict(List<PartitionProgress> ofTopic) {
         List<ReplicaFinding> found = ofTopic.stream()
                 .flatMap(partition -> partition.findings().stream())
                 .toList();
@@ -133,7 +124,7 @@ public final class VerifyReport {
             return Numbers.UNKNOWN;
         }
         if (ofTopic.stream().allMatch(partition -> partition.comparedOffsets() == 0)) {
-            return nothingCompared;
+            return "not compared";
         }
         return ofTopic.get(0).isPushed() ? "records" : "yes";
     }

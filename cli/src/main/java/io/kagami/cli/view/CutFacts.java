@@ -70,9 +70,8 @@ public final class CutFacts {
         answer.fact("Either way", "open transactions and records that were not copied are lost");
     }
 
-    /** An earlier release does not tell the transactions without input from the others. */
     private static String fate(List<Notice> forecasts) {
-        long lost = forecasts.get(0).values().containsKey("lostCommits") ? sum(forecasts, "lostCommits") : 0;
+        long lost = sum(forecasts, "lostCommits");
         return "; each is lost unless its input was copied"
                 + (lost == 0 ? "" : " (no input is known for " + Numbers.count(lost) + ")");
     }

@@ -135,7 +135,7 @@ class SecretCommandsTest {
     private static ApiMessage importOf(SourceUsers.User... users) {
         SourceUsers input = new SourceUsers("prod", 0, 0, SourceUsers.Extent.ALL, List.of(users));
         return PrivateMessages.request(
-                PrivateApi.IMPORT_USERS, new ImportUsersRequest(input, List.of(), false, false, false));
+                PrivateApi.IMPORT_USERS, new ImportUsersRequest(input, List.of(), false, false, false, false));
     }
 
     @Test

@@ -37,8 +37,7 @@ import org.yaml.snakeyaml.Yaml;
 class UserInputsTest {
     private static final String SHA_256 = "SCRAM-SHA-256";
     private static final String HASH = ScramCredentials.fromKeys(new byte[4], new byte[32], new byte[32], 4096);
-    private static final String SHELL =
-            """
+    private static final String SHELL = """
             Connecting to zk1:2181
             Welcome to ZooKeeper!
             JLine support is disabled
@@ -56,10 +55,8 @@ class UserInputsTest {
             [<default>, old%40corp]cZxid = 0x10
             pZxid = 0x20
             {"version":"1","id":"c"}
-            """
-                    .replace("HASH", HASH);
-    private static final String SECRET =
-            """
+            """.replace("HASH", HASH);
+    private static final String SECRET = """
             data:
               password: aHVudGVyMg==
             kind: Secret
@@ -178,7 +175,8 @@ class UserInputsTest {
     @Test
     void noCredentialIsSentOverAConnectionThatTheBrokerRefuses() throws IOException {
         shell.cluster.answers.put(
-                PrivateApi.IMPORT_USERS, new ImportUsersResponse(Errors.SECURITY_DISABLED.code(), null, List.of()));
+                PrivateApi.IMPORT_USERS,
+                new ImportUsersResponse(Errors.SECURITY_DISABLED.code(), null, List.of(), List.of()));
         assertThat(shell.run(
                         "users",
                         "import",

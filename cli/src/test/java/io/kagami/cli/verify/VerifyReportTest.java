@@ -146,7 +146,6 @@ class VerifyReportTest {
         VerifyReport report = report(ALL, partition(ALL, 0, 0, 30));
         assertThat(report.table().lines().get(1)).endsWith("not compared");
         assertThat(report.summary()).contains("No records were compared.");
-        assertThat(report.fixedTable().lines().get(1)).endsWith("yes");
     }
 
     @Test

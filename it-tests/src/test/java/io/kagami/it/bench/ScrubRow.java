@@ -237,7 +237,7 @@ record ScrubRow() implements Row {
 
         private NodeScrub send(PrivateApi api, long bytesPerSecond) {
             ScrubResponse response =
-                    wire.mirrors(api, new ScrubRequest(List.of(), bytesPerSecond), ScrubResponse.class);
+                    wire.mirrors(api, new ScrubRequest(List.of(), bytesPerSecond, false), ScrubResponse.class);
             wire.check(response.errorCode(), response.errorMessage(), "Cannot scrub");
             NodeScrub node = response.nodes().get(0);
             if (!node.findings().isEmpty()) {

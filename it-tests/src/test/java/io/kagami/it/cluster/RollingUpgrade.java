@@ -8,10 +8,8 @@ import io.kagami.it.support.Checkout;
 import io.kagami.it.support.Cli;
 import io.kagami.it.support.Eventually;
 import io.kagami.it.support.Fill;
-import io.kagami.it.support.KagamiCluster;
 import io.kagami.it.support.KagamiProcess;
 import io.kagami.it.support.MirroringCluster;
-import io.kagami.it.support.Operator;
 import io.kagami.it.support.RawComparer;
 import io.kagami.it.support.Reading;
 import io.kagami.it.support.SourceKafka;
@@ -20,9 +18,6 @@ import io.kagami.it.support.SteadyLoad;
 import io.kagami.it.support.TransactionalLoad;
 import io.kagami.it.support.security.ClientProperties;
 import io.kagami.protocol.JsonText;
-import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
-import io.kagami.protocol.MirrorMessages.MirrorResponse;
-import io.kagami.protocol.PrivateApi;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,20 +26,18 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.protocol.Errors;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /**
- * Three nodes of an earlier release are upgraded one at a time, while they mirror a real Kafka and serve an acks=all producer. It belongs to no tier,
+ * Three nodes of the previous release are upgraded one at a time, while they mirror a real Kafka and serve an acks=all producer. It belongs to no tier,
  * because it needs that release's distribution: run it with {@code it-tests/upgrade}.
  */
 class RollingUpgrade {
@@ -53,7 +46,6 @@ class RollingUpgrade {
     private static final int SEND_INTERVAL_MS = Integer.getInteger("upgrade.interval.ms", 100);
 
     private static final long CLI_TIMEOUT_SECONDS = 600;
-    private static final String REMEDY = "finish the upgrade";
     private static final String MIRROR = "dr";
     private static final String GROUP = "readers";
     private static final String LOCAL = "local";
@@ -126,22 +118,15 @@ class RollingUpgrade {
 
             failOver(previous, 1, STOPPED_BEFORE);
 
-            boolean knewPrefixes = acceptsPrefix(1);
             upgrade(1, local);
-            if (previousCallsByPosition()) {
-                finishWhileMirroringWaits(local);
-            } else {
-                assertWorks("node 1 is upgraded", 1, local);
-                failOver(previous, 2, STOPPED_EARLY);
-                upgrade(2, local);
-                assertThat(Stream.of(1, 2, 3).map(this::acceptsPrefix)).containsOnly(knewPrefixes);
-                assertWorks("nodes 1 and 2 are upgraded", 3, local);
-                failOver(current, 1, DRAINED_EARLY, "--drain", "--timeout", "60s");
-                upgrade(3, local);
-            }
+            assertWorks("node 1 is upgraded", 1, local);
+            failOver(previous, 2, STOPPED_EARLY);
+            upgrade(2, local);
+            assertWorks("nodes 1 and 2 are upgraded", 3, local);
+            failOver(current, 1, DRAINED_EARLY, "--drain", "--timeout", "60s");
+            upgrade(3, local);
             keepToThePresentTopics();
             assertWorks("all nodes are upgraded", 3, local);
-            Eventually.within(KagamiCluster.SOON).until(() -> acceptsPrefix(1));
 
             // A new metadata version applies only now, so this is the first start on what it stores.
             cluster.node(3).kill9();
@@ -154,75 +139,12 @@ class RollingUpgrade {
         }
     }
 
-    private boolean acceptsPrefix(int via) {
-        Map<String, String> configs = Map.of("bootstrap.servers", source.bootstrap(), "topics.prefix", "eu.");
-        try (Operator operator = new Operator(cluster.node(via))) {
-            short error = operator.ask(
-                            PrivateApi.CREATE_CLUSTER_MIRROR,
-                            new CreateClusterMirrorRequest("prefixed", configs),
-                            MirrorResponse.class)
-                    .errorCode();
-            assertThat(Errors.forCode(error)).isIn(Errors.NONE, Errors.INVALID_CONFIG);
-            if (error == 0) {
-                operator.delete("prefixed");
-            }
-            return error == 0;
-        }
-    }
-
     private void upgrade(int id, SteadyLoad local) {
         KagamiProcess node = cluster.node(id);
         node.sigterm();
         local.awaitProgress();
         node.distribution(current);
         cluster.heal();
-    }
-
-    /** Such a release and this one refuse each other's calls. It is recognized by lacking the library that encodes them now. */
-    private boolean previousCallsByPosition() throws IOException {
-        try (Stream<Path> jars = Files.list(previous.resolve("lib"))) {
-            return jars.noneMatch(jar -> jar.getFileName().toString().startsWith("jackson-dataformat-smile"));
-        }
-    }
-
-    private void finishWhileMirroringWaits(SteadyLoad local) {
-        spreadLeaders("node 1 is upgraded", 1, local);
-        assertMirroringWaits(1);
-
-        upgrade(2, local);
-        spreadLeaders("nodes 1 and 2 are upgraded", 3, local);
-        CompletableFuture<Cli.Result> drain = CompletableFuture.supplyAsync(
-                () -> mirrors(current, 1, "--stop", "--topics", DRAINED_EARLY, "--drain", "--timeout", "60s"));
-        assertMirroringWaits(3);
-        assertThat(drain).isNotDone();
-
-        upgrade(3, local);
-        assertThat(drain.join().ok().err()).contains(REMEDY);
-        assertWritable(DRAINED_EARLY, Eventually.ends(source.bootstrap(), List.of(DRAINED_EARLY)));
-        awaitMirrorProgress(3);
-        failOver(previous, 2, STOPPED_EARLY);
-    }
-
-    /** Clients are served by every node, and both CLIs name the remedy through every node. */
-    private void assertMirroringWaits(int coordinator) {
-        assertThat(content(DRAINED_EARLY)).isEqualTo(Reading.all(source.bootstrap(), DRAINED_EARLY, "read_committed"));
-        assertThat(content(STOPPED_BEFORE)).isEqualTo(failedOver.get(STOPPED_BEFORE));
-        Fill.batches(cluster.bootstrap(), STOPPED_BEFORE, PARTITIONS, 1);
-        assertThat(content(STOPPED_BEFORE))
-                .hasSizeGreaterThan(failedOver.get(STOPPED_BEFORE).size());
-        failedOver.put(STOPPED_BEFORE, content(STOPPED_BEFORE));
-        for (int via : cluster.nodes().ids()) {
-            for (Path cli : List.of(previous, current)) {
-                Eventually.succeeds(SOON, () -> {
-                    Cli.Result result = mirrors(cli, via, "--describe");
-
-                    assertThat(result.out() + result.err())
-                            .as("%s through node %d", cli, via)
-                            .contains(REMEDY);
-                });
-            }
-        }
-        assertThat(mirrors(current, coordinator, "--check").exitCode()).isNotZero();
     }
 
     /** Makes every node the leader of one partition of each topic. */
@@ -261,11 +183,13 @@ class RollingUpgrade {
     private void awaitMirrorProgress(int via) {
         Map<String, Long> before = Eventually.ends(source.bootstrap(), LOADED);
         for (String topic : LOADED) {
-            Eventually.succeeds(SOON, () -> assertThat(cluster.describe(via, MIRROR, topic))
-                    .hasSize(PARTITIONS)
-                    .allSatisfy(partition -> assertThat(partition.destinationOffset())
-                            .as("%s: %s", topic, partition)
-                            .isGreaterThan(before.get(topic + "-" + partition.partition()))));
+            Eventually.succeeds(
+                    SOON,
+                    () -> assertThat(cluster.describe(via, MIRROR, topic))
+                            .hasSize(PARTITIONS)
+                            .allSatisfy(partition -> assertThat(partition.destinationOffset())
+                                    .as("%s: %s", topic, partition)
+                                    .isGreaterThan(before.get(topic + "-" + partition.partition()))));
         }
     }
 
@@ -351,9 +275,10 @@ class RollingUpgrade {
                 MIRROR,
                 "--add-config",
                 "topics.started=");
-        Eventually.within(SOON).untilAsserted(() -> Cli.run(
-                        current.resolve("bin/kagami").toString(), alter, Map.of(), CLI_TIMEOUT_SECONDS)
-                .ok());
+        Eventually.within(SOON)
+                .untilAsserted(
+                        () -> Cli.run(current.resolve("bin/kagami").toString(), alter, Map.of(), CLI_TIMEOUT_SECONDS)
+                                .ok());
     }
 
     private Cli.Result mirrors(Path cli, int via, String... arguments) {

@@ -2,10 +2,8 @@ package io.kagami.it.cluster;
 
 import static io.kagami.it.support.KagamiCluster.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kagami.it.support.Checkout;
-import io.kagami.it.support.Cli;
 import io.kagami.it.support.Eventually;
 import io.kagami.it.support.Fill;
 import io.kagami.it.support.MirroringCluster;
@@ -43,11 +41,6 @@ class UpgradeOfCut {
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
     void theStoredCutStaysUsable(int upgradedNodes) {
-        assumeTrue(
-                Cli.run(previous.resolve("bin/kagami").toString(), List.of("mirrors", "failover", "--help"))
-                        .out()
-                        .contains("--consistent"),
-                "the earlier release keeps no cut");
         tearATransaction();
         kafka.close();
         kafka = null;
@@ -95,15 +88,19 @@ class UpgradeOfCut {
             IntStream.rangeClosed(1, KEPT).forEach(book);
             cluster = new MirroringCluster("upgrade-cut", Map.of(), previous);
             cluster.mirror(MIRROR, kafka, all, "failover.consistent=true");
-            Eventually.succeeds(SOON, () -> assertThat(cluster.ask(1, operator -> operator.describe(MIRROR))
-                            .health()
-                            .cut())
-                    .matches(cut -> cut.isProven() && cut.notes().isEmpty()));
+            Eventually.succeeds(
+                    SOON,
+                    () -> assertThat(cluster.ask(1, operator -> operator.describe(MIRROR))
+                                    .health()
+                                    .cut())
+                            .matches(cut -> cut.isProven() && cut.notes().isEmpty()));
             cluster.command(1, PrivateApi.PAUSE_MIRROR_TOPICS, MIRROR, "credits");
             cluster.awaitState(1, MIRROR, "credits", "PAUSED");
             book.accept(KEPT + 1);
         }
-        Eventually.succeeds(SOON, () -> assertThat(Reading.all(cluster.bootstrap(), "debits", "read_committed"))
-                .hasSize(1 + KEPT + 1));
+        Eventually.succeeds(
+                SOON,
+                () -> assertThat(Reading.all(cluster.bootstrap(), "debits", "read_committed"))
+                        .hasSize(1 + KEPT + 1));
     }
 }

@@ -2,8 +2,6 @@ package io.kagami.it.cluster;
 
 import static io.kagami.it.support.KagamiCluster.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kagami.it.push.MoveRun;
 import io.kagami.it.support.Checkout;
@@ -66,8 +64,6 @@ class UpgradeOfKeptRecords {
         assertThat(previous.resolve("bin/kagami"))
                 .as("the earlier release; run it-tests/upgrade DISTRIBUTION")
                 .isExecutable();
-        assumeTrue(help("mirrors").contains("undo"), "the earlier release has no undo");
-        assumeFalse(help(SALVAGE, "produce").contains("--kept-on"), "the earlier release has kept ranges");
         kafka = SourceKafka.start("upgrade-kept", SourceKafka.Spec.of(Sources.NEWEST));
         admin = Fill.admin(kafka.bootstrap());
         List<String> purged = fill(PURGED, 20);
@@ -195,13 +191,6 @@ class UpgradeOfKeptRecords {
         List<String> all = new ArrayList<>(List.of(arguments));
         all.addAll(List.of("--bootstrap-server", cluster.bootstrap()));
         Cli.run(launcher(cli), all, Map.of(), CLI_TIMEOUT_SECONDS).ok();
-    }
-
-    private String help(String... command) {
-        return Cli.run(
-                        launcher(previous),
-                        Stream.concat(Stream.of(command), Stream.of("--help")).toList())
-                .out();
     }
 
     private static String launcher(Path distribution) {

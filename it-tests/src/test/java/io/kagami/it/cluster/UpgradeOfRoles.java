@@ -2,7 +2,6 @@ package io.kagami.it.cluster;
 
 import static io.kagami.it.support.KagamiCluster.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kagami.it.support.Announce;
 import io.kagami.it.support.Checkout;
@@ -63,9 +62,6 @@ class UpgradeOfRoles {
         assertThat(previous.resolve("bin/kagami"))
                 .as("the earlier release; run it-tests/upgrade DISTRIBUTION")
                 .isExecutable();
-        assumeTrue(
-                Cli.run(launcher(previous), List.of("mirrors", "--help")).out().contains("handover"),
-                "the earlier release can neither forward nor push");
         assignRoles();
 
         ClientProperties kafkaClient = ClientProperties.of("bootstrap.servers", kafka.bootstrap());
@@ -152,9 +148,12 @@ class UpgradeOfRoles {
         assertThat(Eventually.ends(kafka.bootstrap(), List.of(PUSH_PAUSED))).isEqualTo(pushPausedEnds);
 
         for (Path cli : List.of(previous, current)) {
-            Eventually.succeeds(SOON, () -> assertThat(
-                            run(cli, coordinator % 3 + 1, "describe", ".*").ok().out())
-                    .contains(TOPICS));
+            Eventually.succeeds(
+                    SOON,
+                    () -> assertThat(run(cli, coordinator % 3 + 1, "describe", ".*")
+                                    .ok()
+                                    .out())
+                            .contains(TOPICS));
         }
         assertThat(run(previous, coordinator, "pause", FORWARDED).exitCode()).isEqualTo(1);
         assertThat(run(previous, coordinator, "start", PUSHED).exitCode()).isEqualTo(1);
@@ -163,9 +162,11 @@ class UpgradeOfRoles {
     /** Waits until the copy has all that the original has now. */
     private static void awaitCopy(String original, String copy, String topic) {
         Map<String, Long> ends = Eventually.ends(original, List.of(topic));
-        Eventually.succeeds(SOON, () -> assertThat(Eventually.ends(copy, List.of(topic)))
-                .allSatisfy(
-                        (partition, end) -> assertThat(end).as(partition).isGreaterThanOrEqualTo(ends.get(partition))));
+        Eventually.succeeds(
+                SOON,
+                () -> assertThat(Eventually.ends(copy, List.of(topic)))
+                        .allSatisfy((partition, end) ->
+                                assertThat(end).as(partition).isGreaterThanOrEqualTo(ends.get(partition))));
     }
 
     private void assertWritable(String topic) {

@@ -100,20 +100,24 @@ class FailoverIT {
             Fill.one(source.bootstrap(), TOPIC);
             kagami.createMirror("m", source.bootstrap());
             kagami.startTopics("m", TOPIC);
-            Eventually.succeeds(PATIENCE, () -> assertThat(overrides(kagami.bootstrap()))
-                    .isEqualTo(Map.of("segment.bytes", "1048576", "retention.ms", "86400000")));
+            Eventually.succeeds(
+                    PATIENCE,
+                    () -> assertThat(overrides(kagami.bootstrap()))
+                            .isEqualTo(Map.of("segment.bytes", "1048576", "retention.ms", "86400000")));
             alter(
                     source.bootstrap(),
                     Map.of("max.message.bytes", "2000000", "retention.ms", "3600000"),
                     "segment.bytes");
-            Eventually.succeeds(PATIENCE, () -> assertThat(overrides(kagami.bootstrap()))
-                    .isEqualTo(Map.of(
-                            "max.message.bytes",
-                            "2000000",
-                            "retention.ms",
-                            "86400000",
-                            "mirror.log.start.held",
-                            "true")));
+            Eventually.succeeds(
+                    PATIENCE,
+                    () -> assertThat(overrides(kagami.bootstrap()))
+                            .isEqualTo(Map.of(
+                                    "max.message.bytes",
+                                    "2000000",
+                                    "retention.ms",
+                                    "86400000",
+                                    "mirror.log.start.held",
+                                    "true")));
             assertThat(kagami.mirrors("--describe", "--mirror", "m", "--json")
                             .ok()
                             .out())
@@ -124,10 +128,11 @@ class FailoverIT {
             } catch (InvalidRequestException expected) {
                 assertThat(expected).hasMessageContaining("mirror 'm'");
             }
-            kagami.mirrors("--recover", "--mirror", "m", "--topics", TOPIC, "--accept-config")
-                    .ok();
-            Eventually.succeeds(PATIENCE, () -> assertThat(overrides(kagami.bootstrap()))
-                    .isEqualTo(Map.of("max.message.bytes", "2000000", "retention.ms", "3600000")));
+            kagami.mirrors("accept", "m", "--topics", TOPIC, "--yes").ok();
+            Eventually.succeeds(
+                    PATIENCE,
+                    () -> assertThat(overrides(kagami.bootstrap()))
+                            .isEqualTo(Map.of("max.message.bytes", "2000000", "retention.ms", "3600000")));
         }
     }
 

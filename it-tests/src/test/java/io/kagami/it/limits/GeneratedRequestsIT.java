@@ -63,8 +63,6 @@ class GeneratedRequestsIT {
             Stretch.LONG_PARENT,
             "AlterPartitionReassignments/topics/partitions",
             Stretch.LONG_PARENT,
-            "ReadMirrorOffsets/topicIds",
-            Stretch.REPEATED,
             "DeleteAcls/filters",
             Stretch.REPEATED,
             "DeleteTopics/topics",

@@ -10,20 +10,8 @@ import io.kagami.it.support.Notices;
 import io.kagami.it.support.OnScriptedSource;
 import io.kagami.it.support.RawComparer;
 import io.kagami.it.support.Reading;
-import io.kagami.mirror.core.Phase;
 import io.kagami.protocol.MirrorError;
-import io.kagami.protocol.MirrorMessages.BumpLeaderEpochsRequest;
-import io.kagami.protocol.MirrorMessages.LeaderEpochBump;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
-import io.kagami.protocol.MirrorMessages.MirroredPosition;
-import io.kagami.protocol.MirrorMessages.PartitionEpoch;
-import io.kagami.protocol.MirrorMessages.PartitionEpochsResponse;
-import io.kagami.protocol.MirrorMessages.ReadMirrorOffsetsRequest;
-import io.kagami.protocol.MirrorMessages.ReadMirrorOffsetsResponse;
-import io.kagami.protocol.MirrorMessages.ReadMirrorStatesRequest;
-import io.kagami.protocol.MirrorMessages.ReadMirrorStatesResponse;
-import io.kagami.protocol.MirrorMessages.StoredMirrorState;
-import io.kagami.protocol.MirrorMessages.WriteMirrorStatesRequest;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -31,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.protocol.ApiKeys;
-import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.AfterAll;
@@ -99,8 +86,9 @@ class DataPolicyIT extends OnScriptedSource {
         operator.done(PrivateApi.RECOVER_MIRROR_TOPICS, mirror, topic.name, "recopy");
         Eventually.succeeds(
                 SOON, () -> RawComparer.assertIdentical(source.bootstrap(), kagami.bootstrap(), topic.name));
-        assertThat(operator.ledger(topic.name)).isNotEmpty().allSatisfy(entry -> assertThat(entry.get("salvaged"))
-                .isNotNull());
+        assertThat(operator.ledger(topic.name))
+                .isNotEmpty()
+                .allSatisfy(entry -> assertThat(entry.get("salvaged")).isNotNull());
     }
 
     @Test
@@ -168,57 +156,5 @@ class DataPolicyIT extends OnScriptedSource {
         Notices.assertDiverged(failed.error(), 3, 5);
         assertThat(failed.destinationOffset()).isEqualTo(5);
         becomes(1, p -> isMirroring(p) && p.destinationOffset() == 4);
-    }
-
-    private PartitionEpoch write(StoredMirrorState state) {
-        return operator.ask(
-                        PrivateApi.WRITE_MIRROR_STATES,
-                        new WriteMirrorStatesRequest(mirror, List.of(state)),
-                        PartitionEpochsResponse.class)
-                .partitions()
-                .get(0);
-    }
-
-    private static StoredMirrorState with(StoredMirrorState state, int leaderEpoch, int stateEpoch) {
-        return new StoredMirrorState(
-                state.topicId(), state.partition(), leaderEpoch, stateEpoch, state.state(), -1, 0, null);
-    }
-
-    @Test
-    void brokersReadAndWriteStatesAndAreFencedWhenTheyAreLate() {
-        mirrorIt();
-        List<StoredMirrorState> states = operator.ask(
-                        PrivateApi.READ_MIRROR_STATES,
-                        new ReadMirrorStatesRequest(mirror, List.of()),
-                        ReadMirrorStatesResponse.class)
-                .states();
-        assertThat(states).hasSize(2).allSatisfy(state -> assertThat(state.state())
-                .isEqualTo(Phase.MIRRORING.value()));
-        StoredMirrorState at = states.get(0);
-        assertThat(write(with(at, at.leaderEpoch(), at.stateEpoch() - 1)).errorCode())
-                .isEqualTo(Errors.FENCED_STATE_EPOCH.code());
-        assertThat(write(with(at, at.leaderEpoch() - 1, at.stateEpoch())).errorCode())
-                .isEqualTo(Errors.FENCED_LEADER_EPOCH.code());
-        assertThat(write(with(at, -1, at.stateEpoch())).errorCode()).isEqualTo(Errors.INVALID_REQUEST.code());
-        assertThat(write(with(at, at.leaderEpoch(), at.stateEpoch())).epoch()).isEqualTo(at.stateEpoch() + 1);
-
-        BumpLeaderEpochsRequest bump = new BumpLeaderEpochsRequest(
-                List.of(new LeaderEpochBump(topic.id, 0, 50), new LeaderEpochBump(topic.id, 9, 50)));
-        List<PartitionEpoch> raised = operator.ask(PrivateApi.BUMP_LEADER_EPOCHS, bump, PartitionEpochsResponse.class)
-                .partitions();
-        assertThat(raised.get(0).epoch()).isEqualTo(50);
-        assertThat(raised.get(1).errorCode()).isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
-
-        // the mirror here was not asked, and goes on all the same
-        source.change(() -> topic.logs.forEach(log -> log.append(1)));
-        mirrored();
-        operator.done(PrivateApi.STOP_MIRROR_TOPICS, mirror, topic.name);
-        assertThat(operator.ask(
-                                PrivateApi.READ_MIRROR_OFFSETS,
-                                new ReadMirrorOffsetsRequest(source.clusterId, List.of(topic.id)),
-                                ReadMirrorOffsetsResponse.class)
-                        .positions())
-                .extracting(MirroredPosition::endOffset)
-                .containsExactly(4L, 4L);
     }
 }

@@ -16,7 +16,6 @@ import io.kagami.it.support.security.TestAcls;
 import io.kagami.protocol.MirrorMessages.AcknowledgeMirrorLedgerRequest;
 import io.kagami.protocol.MirrorMessages.AlterClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.Body;
-import io.kagami.protocol.MirrorMessages.BumpLeaderEpochsRequest;
 import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DeleteClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
@@ -31,11 +30,8 @@ import io.kagami.protocol.MirrorMessages.NodeVersionsRequest;
 import io.kagami.protocol.MirrorMessages.PlanClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerRequest;
-import io.kagami.protocol.MirrorMessages.ReadMirrorOffsetsRequest;
-import io.kagami.protocol.MirrorMessages.ReadMirrorStatesRequest;
 import io.kagami.protocol.MirrorMessages.ScrubRequest;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsRequest;
-import io.kagami.protocol.MirrorMessages.WriteMirrorStatesRequest;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.security.SourceUsers;
 import java.util.EnumSet;
@@ -166,19 +162,16 @@ class AccessControlIT {
             case DESCRIBE_MIRROR_OPERATIONS -> new DescribeMirrorOperationsRequest(mirror, null);
             case READ_MIRROR_LEDGER -> new ReadMirrorLedgerRequest(false, mirror, List.of(), 0);
             case ACKNOWLEDGE_MIRROR_LEDGER -> new AcknowledgeMirrorLedgerRequest(mirror, List.of());
-            case START_SCRUB, DESCRIBE_SCRUB -> new ScrubRequest(List.of(), 0);
+            case START_SCRUB, DESCRIBE_SCRUB -> new ScrubRequest(List.of(), 0, false);
             case IMPORT_USERS ->
                 new ImportUsersRequest(
                         new SourceUsers("source", 0, -1, SourceUsers.Extent.ALL, List.of()),
                         List.of(),
                         false,
                         false,
-                        true);
+                        true,
+                        false);
             case DESCRIBE_NODE_VERSIONS -> new NodeVersionsRequest(false);
-            case READ_MIRROR_STATES -> new ReadMirrorStatesRequest(mirror, List.of());
-            case WRITE_MIRROR_STATES -> new WriteMirrorStatesRequest(mirror, List.of());
-            case READ_MIRROR_OFFSETS -> new ReadMirrorOffsetsRequest("source", List.of());
-            case BUMP_LEADER_EPOCHS -> new BumpLeaderEpochsRequest(List.of());
             case PLAN_CLUSTER_MIRROR ->
                 new PlanClusterMirrorRequest(
                         new MirrorTopicsRequest(mirror, List.of(), List.of(), List.of()), unreachableSource());

@@ -15,8 +15,8 @@ public enum Origin {
     EPOCH_BUMP,
     /** The log was aligned, so fetching can continue without an alignment. */
     FETCH,
-    /** Only WriteMirrorStates can store this origin. */
+    /** Only a request of earlier releases could store this origin. */
     PAUSE,
-    /** Only WriteMirrorStates can store this origin. */
+    /** Only a request of earlier releases could store this origin. */
     STOP
 }

@@ -57,7 +57,7 @@ public final class SourceInspection {
     private final Map<Integer, String> unreachable = new TreeMap<>();
     private final Map<AclOperation, List<String>> denied = new EnumMap<>(AclOperation.class);
     private final SortedSet<String> groups = new TreeSet<>();
-    private final Map<String, SourceGroups.Unsupported> unsupported = new TreeMap<>();
+    private final Set<String> shareGroups = new TreeSet<>();
     private final Set<String> deadLettering = new TreeSet<>();
     private final List<PatternMatch> matches = new ArrayList<>();
     private final List<Notice> warnings = new ArrayList<>();
@@ -115,8 +115,9 @@ public final class SourceInspection {
         unreachable.put(
                 node.id(), node.host() + ":" + node.port() + " did not respond within " + TIMEOUT_MS / 1000 + " s");
         return Stages.accept(
-                source.connect(node.id()).thenCompose(connection -> checkAcls(connection)
-                        .thenCompose(checked -> listGroups(connection))),
+                source.connect(node.id())
+                        .thenCompose(
+                                connection -> checkAcls(connection).thenCompose(checked -> listGroups(connection))),
                 listing -> {
                     unreachable.remove(node.id());
                     onGroups(listing);
@@ -186,15 +187,16 @@ public final class SourceInspection {
     private void onGroups(GroupCalls.Listing listing) {
         listing.groups().forEach(group -> {
             groups.add(group.groupId());
-            SourceGroups.Unsupported.of(group).ifPresent(type -> unsupported.put(group.groupId(), type));
+            if (SourceGroups.isShareGroup(group)) {
+                shareGroups.add(group.groupId());
+            }
         });
         unlistedBrokers -= listing.error() == Errors.NONE ? 1 : 0;
     }
 
     private CompletableFuture<Void> findDeadLetterQueues() {
-        List<String> shares = unsupported.keySet().stream()
-                .filter(group -> unsupported.get(group) == SourceGroups.Unsupported.SHARE
-                        && mirror.config().syncs().groups().matches(group))
+        List<String> shares = shareGroups.stream()
+                .filter(mirror.config().syncs().groups()::matches)
                 .toList();
         return SourceGroupConfigs.read(source, mirror.flow(), shares, Set.of())
                 .thenAccept(found -> deadLettering.addAll(found.deadLettering()));
@@ -247,13 +249,7 @@ public final class SourceInspection {
                 new TreeMap<>(unreachable),
                 Map.copyOf(denied),
                 aclsKnown,
-                Stream.concat(
-                                UnsupportedGroups.notices(
-                                        source.shares().isEnabled() ? Map.of() : unsupported,
-                                        mirror.config().syncs().groups())
-                                        .stream(),
-                                UnsupportedGroups.deadLetterQueues(deadLettering).stream())
-                        .toList(),
+                UnsupportedGroups.deadLetterQueues(deadLettering),
                 withoutCut,
                 List.copyOf(groups));
     }

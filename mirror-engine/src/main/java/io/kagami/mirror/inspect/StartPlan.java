@@ -126,7 +126,16 @@ public final class StartPlan {
                 StatusCode.SOURCE_UNUSABLE.of(String.join(",", config.bootstrapServers()), Texts.reason(failure));
         MirrorFinding finding = FindingKind.SOURCE.of(Severity.ERROR, cause);
         return new PlanClusterMirrorResponse(
-                (short) 0, null, null, 0, 0, config.startPosition().toString(), List.of(), List.of(finding));
+                (short) 0,
+                null,
+                null,
+                0,
+                0,
+                config.startPosition().toString(),
+                List.of(),
+                List.of(finding),
+                false,
+                null);
     }
 
     public CompletableFuture<PlanClusterMirrorResponse> run() {
@@ -244,12 +253,11 @@ public final class StartPlan {
         boolean clash = error == Errors.INCONSISTENT_TOPIC_ID
                 || error == Errors.INVALID_TOPIC_EXCEPTION
                 || result.errorCode() == MirrorError.TOPIC_ALREADY_IN_CLUSTER_MIRROR.code();
-        FindingKind kind =
-                switch (error) {
-                    case TOPIC_AUTHORIZATION_FAILED -> FindingKind.MISSING_ACL;
-                    case UNKNOWN_TOPIC_OR_PARTITION -> FindingKind.NO_MATCH;
-                    default -> clash ? FindingKind.NAME_CLASH : FindingKind.REFUSED;
-                };
+        FindingKind kind = switch (error) {
+            case TOPIC_AUTHORIZATION_FAILED -> FindingKind.MISSING_ACL;
+            case UNKNOWN_TOPIC_OR_PARTITION -> FindingKind.NO_MATCH;
+            default -> clash ? FindingKind.NAME_CLASH : FindingKind.REFUSED;
+        };
         findings.add(Findings.refused(Severity.ERROR, kind, result));
     }
 
@@ -344,9 +352,12 @@ public final class StartPlan {
             }
         }
         return mirror.flow()
-                .each(alike.keySet(), ESTIMATES_IN_FLIGHT, tiering -> new LocalSizes(source, tiering)
-                        .read(alike.get(tiering), mirror.executor().nowMs())
-                        .thenAccept(localBytes::putAll))
+                .each(
+                        alike.keySet(),
+                        ESTIMATES_IN_FLIGHT,
+                        tiering -> new LocalSizes(source, tiering)
+                                .read(alike.get(tiering), mirror.executor().nowMs())
+                                .thenAccept(localBytes::putAll))
                 .thenApply(all -> localBytes);
     }
 
@@ -401,7 +412,7 @@ public final class StartPlan {
         topics.put(
                 topic,
                 new PlannedTopic(
-                        topic, action, metadata.topics().get(topic).partitions().size(), -1, detail));
+                        topic, action, metadata.topics().get(topic).partitions().size(), -1, detail, null));
     }
 
     private void add(Severity severity, FindingKind kind, String topic, Notice notice) {

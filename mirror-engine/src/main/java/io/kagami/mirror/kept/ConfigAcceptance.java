@@ -71,9 +71,6 @@ public final class ConfigAcceptance {
     }
 
     private CompletableFuture<Notice> count(LocalTopic topic, boolean preview) {
-        if (!mirror.cluster().supports(Feature.LAST_COPY)) {
-            return completedFuture(StatusCode.ACCEPT_NOT_COUNTED.of("a node runs an earlier release"));
-        }
         String id = id(topic);
         boolean confirmable = preview && mirror.cluster().supports(Feature.FORMAT_11);
         return Stages.map(

@@ -2,7 +2,6 @@ package io.kagami.mirror.kept;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicRequest;
@@ -123,10 +122,6 @@ public final class KeptRecords {
     }
 
     private void round() {
-        if (!mirror.cluster().supports(Feature.KEPT_RECORDS)) {
-            begin();
-            return;
-        }
         timer = null;
         mirror.whenDone(
                 expiry.load()
@@ -242,11 +237,8 @@ public final class KeptRecords {
         });
     }
 
-    /** The last survey, or null before the upgrade has finished. It does not wait for counts, so a new item has a bound at first. */
+    /** The last survey. It does not wait for counts, so a new item has a bound at first. */
     public MirrorHealth.Kept latest() {
-        if (!mirror.cluster().supports(Feature.KEPT_RECORDS)) {
-            return null;
-        }
         if (latest == null) {
             return new MirrorHealth.Kept(
                     List.of(), List.of(StatusCode.KEPT_INCOMPLETE.of("the mirror's coordinator has just started")));

@@ -50,15 +50,15 @@ public interface CoordinatorCalls {
     /** Turns forwarding on or off. The causes of each result are its plan. */
     CompletionStage<List<TopicResult>> forward(TopicRequest request);
 
-    /** Saves the records that only the source of stopped topics has, for a few seconds. Requires format version 9. */
+    /** Saves the records that only the source of stopped topics has, for a few seconds. */
     CompletionStage<List<TopicResult>> salvage(TopicRequest request);
 
-    /** Asks the source about a producer whose commit in this epoch was drained. Requires format version 10. */
+    /** Asks the source about a producer whose commit in this epoch was drained. */
     CompletionStage<SourceCommit> checkCommit(String transactionalId, long producerId, int epoch);
 
     CompletionStage<MirrorDescription> describe(boolean withPartitions);
 
-    /** Finds and counts what the selected topics keep. Requires format version 10. */
+    /** Finds and counts what the selected topics keep. */
     CompletionStage<ListKeptRecordsResponse> kept(TopicRequest topics);
 
     /** Much cheaper than {@link #describe}, because each leader sends only its sum. */
@@ -71,7 +71,7 @@ public interface CoordinatorCalls {
 
     CompletionStage<CheckClusterMirrorResponse> check(TopicRequest topics, long maxLagMs);
 
-    /** Empty if no topic is selected. Requires format version 9. */
+    /** Empty if no topic is selected. */
     CompletionStage<Optional<SourceLogins>> logins(TopicRequest topics);
 
     CompletionStage<VerifyMirrorTopicsResponse> verify(TopicRequest topics);
@@ -88,7 +88,7 @@ public interface CoordinatorCalls {
     /** The partitions stay read-only until this completes, so that group offsets can be brought into the ranges of their logs. */
     CompletionStage<Void> beforeWritable(List<FinalLog> logs);
 
-    /** For partitions whose stop goes to the cut. It omits those for which there is none. Requires format version 8, as does the next. */
+    /** For partitions whose stop goes to the cut. It omits those for which there is none. */
     CompletionStage<Map<MirrorPartition, PartitionCut>> cutOf(List<MirrorPartition> partitions);
 
     /** A log cannot be taken to the cut. Completes when no receipt of that stop can claim the cut any more. */
@@ -96,17 +96,17 @@ public interface CoordinatorCalls {
 
     /**
      * The log is about to be padded across a retention gap. Completes when no stored cut includes these offsets, and the next cut can only be later than
-     * this call. It fails while a failover uses such a cut. Requires format version 8, as does the next.
+     * this call. It fails while a failover uses such a cut.
      */
     CompletionStage<Void> beforePadding(MirrorPartition id, long startOffset, long endOffset);
 
     /** As {@link #beforePadding}, for any offsets that a repair replaces with batches which the source may have compacted. */
     CompletionStage<Void> beforeRepair(MirrorPartition id);
 
-    /** For partitions whose stop skips offsets. It omits those for which no gap is stored. Requires format version 8. */
+    /** For partitions whose stop skips offsets. It omits those for which no gap is stored. */
     CompletionStage<Map<MirrorPartition, OffsetGap>> gapsOf(List<MirrorPartition> partitions);
 
-    /** For partitions whose stop belongs to an undo. It omits those whose logs stay as they are. Requires format version 10. */
+    /** For partitions whose stop belongs to an undo. It omits those whose logs stay as they are. */
     CompletionStage<Map<MirrorPartition, LogRewrite>> rewritesOf(List<MirrorPartition> partitions);
 
     /** All partitions of these topics that the caller leads are writable. */

@@ -56,7 +56,7 @@ public interface LeaderCalls {
     /** Omits the partitions that the node has not loaded. */
     CompletionStage<StatusSnapshot> statuses(List<String> topics);
 
-    /** One for each partition. Requires format version 8. */
+    /** One for each partition. */
     CompletionStage<List<LogStatus>> logStatuses(List<MirrorPartition> partitions);
 
     default CompletionStage<TotalLag> lag(List<String> topics) {
@@ -94,7 +94,7 @@ public interface LeaderCalls {
      */
     CompletionStage<Map<String, String>> compareTails(List<MirrorPartition> partitions);
 
-    /** By topic, whether these partitions were copied from the topic that the source has now. Requires format version 9. */
+    /** By topic, whether these partitions were copied from the topic that the source has now. */
     CompletionStage<Map<String, LogMatch>> matchLogs(List<MirrorPartition> partitions);
 
     /**
@@ -106,7 +106,7 @@ public interface LeaderCalls {
             Topic topic, List<MirrorPartition> partitions, Set<Permit> permits, List<KnownCommon.Memory> sourceMemory);
 
     /**
-     * Counts what these configs would remove from partitions of one topic. Requires format version 9.
+     * Counts what these configs would remove from partitions of one topic.
      *
      * @param sourceStarts for each partition, the log start offset that it would follow
      */
@@ -125,7 +125,7 @@ public interface LeaderCalls {
     /** Deletes the records below these offsets, which an operator has accepted. */
     CompletionStage<Void> deleteAccepted(Map<MirrorPartition, Long> endOffsets);
 
-    /** See {@link io.kagami.mirror.ports.LocalPartitions#transactionalProducers}; by topic. Requires format version 10. */
+    /** See {@link io.kagami.mirror.ports.LocalPartitions#transactionalProducers}; by topic. */
     CompletionStage<Map<String, Set<Long>>> transactionalProducers(List<MirrorPartition> partitions);
 
     /** Reads what the topic's stop left in each partition. */
@@ -143,7 +143,7 @@ public interface LeaderCalls {
      */
     record Scan(MirrorPartition partition, long fromOffset, long piecesFromOffset) {}
 
-    /** Finds the pieces for the cut. Omits the partitions that the node has not loaded. Requires format version 8, as do the next two. */
+    /** Finds the pieces for the cut. Omits the partitions that the node has not loaded. */
     CompletionStage<Map<MirrorPartition, LogScan>> scan(List<Scan> scans);
 
     /** Finds what a failover to the cut would do to each log, and changes nothing. */

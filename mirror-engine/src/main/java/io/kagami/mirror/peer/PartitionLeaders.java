@@ -5,7 +5,6 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.kagami.log.core.Removal.Extent;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.LogMatch;
 import io.kagami.mirror.core.Permit;
@@ -339,10 +338,6 @@ public final class PartitionLeaders {
 
     /** One for each partition, at a fraction of the cost of {@link #statuses}. */
     public CompletableFuture<List<LogStatus>> logStatuses(List<LocalTopic> topics) {
-        if (!mirror.cluster().supports(Feature.FORMAT_8)) {
-            return statuses(topics.stream().map(LocalTopic::name).toList())
-                    .thenApply(statuses -> statuses.all().map(LogStatus::of).toList());
-        }
         List<MirrorPartition> partitions = new ArrayList<>();
         topics.forEach(topic -> partitions.addAll(mirror.partitionsOf(topic)));
         partitionsMax = Math.max(partitionsMax, partitions.size());

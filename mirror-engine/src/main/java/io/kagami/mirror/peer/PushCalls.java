@@ -100,7 +100,7 @@ public interface PushCalls {
     /** @param lastHash of the source's batch that precedes {@code nextOffset}, or 0 if the step has not read one */
     record TailStep(long nextOffset, long records, int lastHash) {}
 
-    /** Saves the first committed records of the range that this cluster lacks, with a ledger entry. Requires format version 9. */
+    /** Saves the first committed records of the range that this cluster lacks, with a ledger entry. */
     CompletionStage<TailStep> salvageTail(MirrorPartition partition, TailRange range);
 
     /** What becomes of the committed transactions in a tail. */
@@ -131,7 +131,7 @@ public interface PushCalls {
      */
     record AppendStep(long nextOffset, long scanOffset, int lastHash, long records, long transactional) {}
 
-    /** Appends the first committed records of the range, each once. Requires format version 10, as does the next. */
+    /** Appends the first committed records of the range, each once. */
     CompletionStage<AppendStep> appendTail(MirrorPartition partition, Append append);
 
     record NewKeyStep(long nextOffset, List<KeySurvey.NewKey> keys) {}
@@ -169,13 +169,13 @@ public interface PushCalls {
     /** @param offset the range's common offset, unless records below it differ or records above it are equal */
     record TailStart(long offset) {}
 
-    /** Searches the range for the offset from which the logs differ, and changes nothing. Requires format version 9. */
+    /** Searches the range for the offset from which the logs differ, and changes nothing. */
     CompletionStage<TailStart> locateTail(MirrorPartition partition, TailRange range);
 
     /** @param value 0 if no batch ends at the offset */
     record BatchHash(int value) {}
 
-    /** Hashes the source's batch whose last offset this is. Requires format version 9. */
+    /** Hashes the source's batch whose last offset this is. */
     CompletionStage<BatchHash> hashBatch(MirrorPartition partition, Uuid sourceTopicId, long lastOffset);
 
     /** Compares the ends of both logs, and changes nothing. */
@@ -184,7 +184,7 @@ public interface PushCalls {
     /** @param difference the first, or null */
     record HistoryStep(long nextOffset, Notice difference) {}
 
-    /** Compares the next of the records that both logs have had, and accepts no gap on the target. Requires format version 9. */
+    /** Compares the next of the records that both logs have had, and accepts no gap on the target. */
     CompletionStage<HistoryStep> compareHistory(MirrorPartition partition, Target target, long fromOffset);
 
     /** Saves the next of the target's records that this cluster lacks, with a ledger entry. */
@@ -201,7 +201,7 @@ public interface PushCalls {
         }
     }
 
-    /** As {@link #salvage}, but the records of the saved tail go to backup files. Requires format version 9. */
+    /** As {@link #salvage}, but the records of the saved tail go to backup files. */
     CompletionStage<BackupStep> salvageWithBackup(
             MirrorPartition partition, Target target, long fromOffset, TailRange saved);
 

@@ -22,14 +22,10 @@ public interface FailoverStore {
         CUT(0),
         COVERED(1),
         OFFSET_GAPS(2),
-        /** A write requires format version 9. */
         TAILS(3),
-        /** A write requires format version 10. */
         MISSING_TOPICS(4),
-        /** A write requires format version 10, as does one of the next. */
         UNDOS(5),
         APPENDS(6),
-        /** A write requires format version 10. */
         KEPT(7),
         /** A write requires format version 11, as does one of the next two. */
         PLACEMENTS(16),

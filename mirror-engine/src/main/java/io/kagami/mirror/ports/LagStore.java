@@ -5,10 +5,9 @@ import io.kagami.mirror.copy.lag.core.LagSample;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 
-/** The lag figures that a mirror's coordinator leaves to its successors. A write requires format version 8. Any thread; nothing blocks. */
+/** The lag figures that a mirror's coordinator leaves to its successors. Any thread; nothing blocks. */
 public interface LagStore {
-    /** @param provisional whether a coordinator of release 0.9.0 may have written later checkpoints, which a power failure has taken */
-    record Checkpoint(LagClock clock, Map<MirrorPartition, LagSample> samples, boolean provisional) {}
+    record Checkpoint(LagClock clock, Map<MirrorPartition, LagSample> samples) {}
 
     /** No write of an earlier coordinator is accepted afterwards. */
     CompletionStage<Checkpoint> loadLag(String mirror);

@@ -20,6 +20,6 @@ public interface LocalGroupConfigs {
 
     Set<String> groupsSyncedBy(String mirror);
 
-    /** Replaces the group's synced values. Fails if its members could not run with them, or until all nodes have format 8. */
+    /** Replaces the group's synced values. Fails if its members could not run with them. */
     CompletionStage<?> store(String mirror, String group, Map<String, String> synced);
 }

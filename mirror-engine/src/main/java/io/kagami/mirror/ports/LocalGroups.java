@@ -78,7 +78,7 @@ public interface LocalGroups {
     /** As {@link #commit}, but deletes the offsets. The changes have no target. */
     CompletionStage<Set<PartitionName>> delete(String group, Map<PartitionName, Change> changes);
 
-    /** As {@link #delete}, but only for offsets whose retention has passed by Kafka's rules. It does nothing until all nodes have format 8. */
+    /** As {@link #delete}, but only for offsets whose retention has passed by Kafka's rules. */
     CompletionStage<Void> expire(String group, Map<PartitionName, Change> changes);
 
     /**

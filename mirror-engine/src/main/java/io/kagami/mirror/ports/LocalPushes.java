@@ -110,7 +110,7 @@ public interface LocalPushes {
     /** Replaces the topic's push, whose index the new one must have, or 0 if there is none. */
     CompletionStage<?> start(int term, Uuid topicId, Push push);
 
-    /** Replaces the {@link Push#memory}, also of a topic that is not pushed yet. It does nothing until all nodes have format 8. */
+    /** Replaces the {@link Push#memory}, also of a topic that is not pushed yet. */
     CompletionStage<?> remember(String mirror, int term, Uuid topicId, TargetMemory memory);
 
     /** Makes all changes or none. */

@@ -31,7 +31,7 @@ public interface LossLedger {
     /** Says that the cut which an entry told of was not made. Should it be made later, it is told of again. */
     CompletionStage<Void> takeBack(LedgerEntry entry, long nowMs);
 
-    /** Adds a {@link LedgerEntry#isFinding finding} from any node, unless the ledger has it already. Before format version 8 it does nothing. */
+    /** Adds a {@link LedgerEntry#isFinding finding} from any node, unless the ledger has it already. */
     CompletionStage<Void> addFinding(LedgerEntry finding);
 
     /** Withdraws the partition's findings that match, also acknowledged ones. */

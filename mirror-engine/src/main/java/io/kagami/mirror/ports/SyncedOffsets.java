@@ -26,11 +26,6 @@ public interface SyncedOffsets {
             return new OffsetMap<>(SHAPE, values);
         }
 
-        /** The lower partition numbers are stored only once all nodes have format 8. */
-        public boolean isInFormat7() {
-            return partition >= -1;
-        }
-
         public boolean isOffset() {
             return group != null && partition >= 0;
         }
@@ -56,6 +51,6 @@ public interface SyncedOffsets {
     /** Completes when the values are on disk; {@link #last} shows them then. */
     CompletionStage<Void> put(String mirror, Map<Key, Long> values);
 
-    /** Deletes keys that have a group, and completes as {@link #put} does. It does nothing until all nodes have format 8. */
+    /** Deletes keys that have a group, and completes as {@link #put} does. */
     CompletionStage<Void> remove(String mirror, List<Key> keys);
 }

@@ -10,12 +10,9 @@ import io.kagami.mirror.config.Settings;
 import io.kagami.mirror.copy.fetch.FetchPipeline;
 import io.kagami.mirror.copy.fetch.FlightBudget;
 import io.kagami.mirror.core.KnownCommon;
-import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.core.StopRequest;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.credentials.MirrorCredentials;
-import io.kagami.mirror.failover.core.Drain;
 import io.kagami.mirror.forward.leader.ForwardLeader;
 import io.kagami.mirror.kept.UnownedItems;
 import io.kagami.mirror.loop.MirrorLoop;
@@ -31,7 +28,6 @@ import io.kagami.mirror.source.prefix.PrefixedClient;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.ListKeptRecordsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
-import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.SourceCheck;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.Transports;
@@ -40,7 +36,6 @@ import io.kagami.protocol.client.ClusterClient;
 import io.kagami.protocol.client.NettyClusterClient;
 import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.security.ClientSecurity;
-import io.kagami.protocol.status.MirrorOperation;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.EventLoopGroup;
 import java.time.Duration;
@@ -112,11 +107,6 @@ public final class RunningMirrors implements MirrorEngine, Coordinators {
         this.group = Transports.newGroup(FetchPipeline.ioThreads(), "mirror-io");
         this.frameBytesMax = options.frameBytesMax();
         this.budget = new FlightBudget(options.fetchedBytesMax(), options.bytesPerSecond());
-    }
-
-    @Override
-    public void check(String mirror, Map<String, String> configs) {
-        MirrorConfig.parse(configs);
     }
 
     @Override
@@ -327,20 +317,6 @@ public final class RunningMirrors implements MirrorEngine, Coordinators {
         }
     }
 
-    private static MirrorResponse orThrow(MirrorResponse result) {
-        if (result.errorCode() != 0) {
-            throw new Refused(result.errorCode(), result.errorMessage());
-        }
-        return result;
-    }
-
-    @Override
-    public CompletionStage<List<TopicResult>> start(
-            String mirror, List<String> topics, List<String> exclude, Set<Permit> permits) {
-        return run(mirror, OperationRequest.start(MirrorOperation.newId(), new TopicRequest(topics, exclude, permits)))
-                .thenApply(result -> orThrow(result).topics());
-    }
-
     @Override
     public CompletionStage<List<TopicResult>> pause(String mirror, List<String> topics, List<String> exclude) {
         return atCoordinator(mirror, coordinator -> coordinator.pause(topics, exclude));
@@ -349,20 +325,6 @@ public final class RunningMirrors implements MirrorEngine, Coordinators {
     @Override
     public CompletionStage<List<TopicResult>> resume(String mirror, List<String> topics, List<String> exclude) {
         return atCoordinator(mirror, coordinator -> coordinator.resume(topics, exclude));
-    }
-
-    @Override
-    public CompletionStage<List<TopicResult>> stop(
-            String mirror, List<String> topics, List<String> exclude, Set<Permit> permits) {
-        return stop(mirror, new StopRequest(topics, exclude, permits, Drain.WAIT_MS))
-                .thenApply(MirrorResponse::topics);
-    }
-
-    @Override
-    public CompletionStage<MirrorResponse> stop(String mirror, StopRequest request) {
-        TopicRequest selection = new TopicRequest(request.topics(), request.exclude(), request.permits());
-        return run(mirror, OperationRequest.stop(MirrorOperation.newId(), selection, request.timeoutMs()))
-                .thenApply(RunningMirrors::orThrow);
     }
 
     @Override

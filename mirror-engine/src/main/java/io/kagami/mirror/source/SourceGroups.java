@@ -25,7 +25,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -33,7 +32,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -52,19 +50,6 @@ public final class SourceGroups {
     private static final int NAMED_ROWS_MAX = 1_000_000;
 
     private static final int NAMED_ROWS_PER_REQUEST = 10_000;
-    /** The group types that the destination can coordinate only once all its nodes have format 8. */
-    public enum Unsupported {
-        SHARE,
-        STREAMS;
-
-        /** ListGroups reports the group type from version 5 on, and before that only the protocol type. */
-        public static Optional<Unsupported> of(ListedGroup group) {
-            return Stream.of(values())
-                    .filter(type -> type.name().equalsIgnoreCase(group.groupType())
-                            || type.name().equalsIgnoreCase(group.protocolType()))
-                    .findFirst();
-        }
-    }
 
     /**
      * @param known groups that had offsets on the source
@@ -100,7 +85,7 @@ public final class SourceGroups {
     }
 
     /** @param complete whether {@link Reader#onProblem} was never called */
-    public record Listing(Map<String, Unsupported> unsupported, boolean complete) {}
+    public record Listing(boolean complete) {}
 
     public interface Reader {
         /** Gets some groups at a time. The read continues when the stage has completed. */
@@ -132,7 +117,6 @@ public final class SourceGroups {
     /** Groups for which offsets or a final error have arrived. */
     private final Set<String> resolved = new HashSet<>();
 
-    private final Map<String, Unsupported> unsupported = new HashMap<>();
     /** The number of groups to request next. It follows their size. */
     private int window = GROUPS_PER_REQUEST;
 
@@ -145,6 +129,11 @@ public final class SourceGroups {
         this.flow = flow;
         this.query = query;
         this.reader = reader;
+    }
+
+    /** ListGroups reports the group type from version 5 on, and before that only the protocol type. */
+    public static boolean isShareGroup(ListedGroup group) {
+        return "share".equalsIgnoreCase(group.groupType()) || "share".equalsIgnoreCase(group.protocolType());
     }
 
     /** It never fails. */
@@ -214,18 +203,9 @@ public final class SourceGroups {
             notListed(node, listing.error().name());
         }
         for (ListedGroup group : listing.groups()) {
-            if (!query.selected().matches(group.groupId())) {
-                continue;
-            }
-            Optional<Unsupported> type = Unsupported.of(group);
-            boolean upgraded = source.shares().isEnabled();
-            if (type.isPresent() && !upgraded) {
-                unsupported.put(group.groupId(), type.get());
-            }
-            boolean share = type.orElse(null) == Unsupported.SHARE;
-            if ((!share || upgraded) && reader.admits(group.groupId())) {
+            if (query.selected().matches(group.groupId()) && reader.admits(group.groupId())) {
                 String id = LongNames.share(group.groupId());
-                if (!share) {
+                if (!isShareGroup(group)) {
                     ofConsumers.add(id);
                 }
                 listed.get(node).add(id);
@@ -247,7 +227,7 @@ public final class SourceGroups {
                         problem("no coordinator on the source returned the offsets of group "
                                 + Texts.named(left, Printable::of));
                     }
-                    return new Listing(unsupported, complete);
+                    return new Listing(complete);
                 });
     }
 
@@ -353,7 +333,6 @@ public final class SourceGroups {
     private boolean mayBeShareGroup(Connection connection, String group, Result<List<Fetched>> result) {
         return !ofConsumers.contains(group)
                 && (result.ok() ? result.value().isEmpty() : result.error() == Errors.GROUP_ID_NOT_FOUND)
-                && source.shares().isEnabled()
                 && connection.version(ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS.id).isPresent();
     }
 

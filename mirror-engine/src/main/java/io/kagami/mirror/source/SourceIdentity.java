@@ -4,7 +4,6 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.LogMatch;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -86,7 +85,7 @@ public final class SourceIdentity {
                 withoutId.add(topic.name());
             }
         }
-        if (withoutId.isEmpty() || !mirror.cluster().supports(Feature.LAST_COPY)) {
+        if (withoutId.isEmpty()) {
             return completedFuture(doubts);
         }
         return logs.apply(withoutId).thenApply(matches -> {

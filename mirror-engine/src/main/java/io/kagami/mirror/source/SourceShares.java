@@ -2,7 +2,6 @@ package io.kagami.mirror.source;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.sync.offsets.core.ShareState;
@@ -57,11 +56,6 @@ public final class SourceShares {
         this.mirror = mirror;
         this.client = client;
         this.states = new ShareStateCopy(client);
-    }
-
-    /** The nodes of an earlier release would store a share group's offsets as those of a consumer group. */
-    public boolean isEnabled() {
-        return mirror.cluster().supports(Feature.GROUP_PROTOCOLS);
     }
 
     private boolean wantsAcknowledgements() {

@@ -80,7 +80,7 @@ public record TruncationPreview(
         COMPACTED("compaction may have removed mirrored records on the destination"),
         TOMBSTONES_EXPIRED("the topic was stopped for longer than the source keeps tombstones"),
         RECORDED("the loss ledger has an unacknowledged finding for it"),
-        /** The restore leaves the difference. It is sent from format version 9. */
+        /** The restore leaves the difference. */
         HELD("the log may differ from the source's; a recopy would have removed held records"),
         /** As {@link #HELD}. */
         REPLACED("writes since the failover may have replaced values that the source has deleted"),

@@ -1,5 +1,6 @@
 package io.kagami.protocol.client;
 
+import io.kagami.protocol.ApiVersionsAnswer;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.codec.Messages;
 import java.util.HashMap;
@@ -25,10 +26,10 @@ final class ApiRanges {
     }
 
     /** Private keys count only if the peer is Kagami. */
-    static ApiRanges of(ApiVersionsResponseData answer, PeerIdentity peer) {
+    static ApiRanges of(ApiVersionsResponseData answer) {
         Map<Short, Range> ranges = new HashMap<>();
         for (ApiVersionsResponseData.ApiVersion api : answer.apiKeys()) {
-            if (peer == PeerIdentity.KAGAMI || PrivateApi.find(api.apiKey()) == null) {
+            if (ApiVersionsAnswer.namesKagami(answer) || PrivateApi.find(api.apiKey()) == null) {
                 ranges.put(api.apiKey(), new Range(api.minVersion(), api.maxVersion()));
             }
         }

@@ -30,7 +30,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.protocol.Errors;
@@ -222,10 +221,6 @@ final class Connecting {
     }
 
     private void askVersions(Attempt attempt, short version) {
-        requestVersions(attempt, version, response -> onVersions(attempt, version, response));
-    }
-
-    private void requestVersions(Attempt attempt, short version, Consumer<ApiVersionsResponseData> then) {
         attempt.step = "waiting for the ApiVersions response";
         ApiVersionsRequestData request = new ApiVersionsRequestData();
         if (version >= FIRST_VERSION) {
@@ -239,7 +234,7 @@ final class Connecting {
             }
             try (reply) {
                 if (pending.contains(attempt)) {
-                    then.accept((ApiVersionsResponseData) reply.body());
+                    onVersions(attempt, version, (ApiVersionsResponseData) reply.body());
                 }
             }
         });
@@ -265,8 +260,7 @@ final class Connecting {
 
     private void authenticate(Attempt attempt, ApiVersionsResponseData versions) {
         attempt.step = "authenticating with SASL, which includes any token server or KDC";
-        PeerIdentity peer = PeerIdentity.of(versions);
-        ApiRanges ranges = ApiRanges.of(versions, peer);
+        ApiRanges ranges = ApiRanges.of(versions);
         CompletableFuture<Void> authenticated = security.usesSasl()
                 ? attempt.handler.authenticate(
                         new SaslAuthenticator(node, security, attempt.handler, ranges, options.clientId()))
@@ -279,13 +273,6 @@ final class Connecting {
                                 (cause instanceof SecurityFault ? "" : "SASL authentication did not complete: ")
                                         + cause.getMessage(),
                                 cause);
-                    } else if (peer == PeerIdentity.UNDECIDED) {
-                        // Kafka accepts only one ApiVersions request before authentication.
-                        requestVersions(
-                                attempt,
-                                (short) 0,
-                                anonymous ->
-                                        finish(attempt, ApiRanges.of(versions, PeerIdentity.ofAnonymous(anonymous))));
                     } else {
                         finish(attempt, ranges);
                     }

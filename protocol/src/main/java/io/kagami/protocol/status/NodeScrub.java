@@ -25,8 +25,6 @@ public record NodeScrub(
         /** Everything was read, and the pass waits for the first attempts of its repairs. */
         REPAIRING,
         UNREACHABLE,
-        /** The node runs a release without a scrub. */
-        UNSUPPORTED,
         UNKNOWN
     }
 

@@ -20,8 +20,6 @@ public record NodeVersion(
     public enum State {
         REPORTED,
         UNREACHABLE,
-        /** The node runs a release before 0.8.0, which cannot report its version. */
-        EARLIER_RELEASE,
         UNKNOWN
     }
 

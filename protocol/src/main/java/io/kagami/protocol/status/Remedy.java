@@ -109,8 +109,6 @@ public enum Remedy {
                     "loses the offsets of those")),
     INCLUDE_CUT_TOPICS("Fail over all topics together, or give up the cut with --covered-offsets --force"),
     SPEND_CUT("To keep the cut, fail over all topics together. If the command is refused, --force gives up the cut"),
-    /** Only earlier releases send it. */
-    EXCLUDE_FROM_CUT("Leave them out with --exclude, and fail them over separately"),
     RESET_LOCAL_STATE(
             "Stop these applications before the failover, and start them afterwards without their local state"),
     STOP_MEMBERS("Stop these applications first"),

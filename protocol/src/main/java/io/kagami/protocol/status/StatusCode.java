@@ -15,8 +15,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The catalogue of causes, each with its {@link Consequence}, {@link Template} and remedy. The names of codes and values are stored and published; only the
- * wording may change. Add a code only if a script must act differently on it; otherwise pass the cause as a value of an existing one.
+ * The catalogue of causes, each with its {@link Consequence}, {@link Template} and remedy. The names of codes and values can be stored, and those in the
+ * manual are published, so only their wording may change. Add a code only if a script must act differently on it; otherwise pass the cause as a value of an existing one.
  */
 public enum StatusCode {
     // Source states
@@ -46,7 +46,6 @@ public enum StatusCode {
 
     // Consistent failover
     CUT_DISABLED(DIFFERS, "the mirror keeps no consistent cut, because {reason}", Remedy.FAIL_OVER_WITHOUT_CUT),
-    CUT_NEEDS_UPGRADE(DIFFERS, "a consistent cut needs the same release on every node", Remedy.FAIL_OVER_WITHOUT_CUT),
     CUT_UNPROVEN(DIFFERS, "no consistent cut is proven<: {reason}>", Remedy.FAIL_OVER_WITHOUT_CUT),
     CUT_DENIED(DIFFERS, "the source denies access to topic {name}", Remedy.ALLOW_INTERNAL_TOPICS),
     CUT_TOPIC_HIDDEN(DIFFERS, "the source hides the topic {name}"),
@@ -186,9 +185,6 @@ public enum StatusCode {
     OFFSET_GAP_ESTIMATED(
             DIFFERS,
             "the offset gap is an estimate, not a bound; a consumer whose stored offset is above it can skip or reread records"),
-    OFFSET_GAP_BLOCKS_PUSH(
-            DIFFERS,
-            "a push of an earlier release is refused above {limit} skipped offsets in a partition, so a failback needs an export"),
     OFFSET_GAP_END_UNKNOWN(
             SKIPS,
             "the source's end offset is not known for these partitions, so their offset gap counts from the mirrored end: {names}"),
@@ -199,9 +195,6 @@ public enum StatusCode {
     OFFSET_GAP_RATE_ASSUMED(
             DIFFERS,
             "the source's rate was never measured for these partitions, so their offset gap assumes the mirror's highest: {names}"),
-    OFFSET_GAP_WIDENED(
-            DIFFERS,
-            "no running node has measured the source's end for these partitions, so their offset gap grows by 90 seconds of the peak rate: {names}"),
     OFFSET_GAP_TOO_LARGE(
             DIFFERS,
             "the offset gap of these partitions would exceed {limit} offsets, or the largest offset: {names}",
@@ -528,10 +521,6 @@ public enum StatusCode {
     SHARE_GROUPS(
             SKIPS,
             "these share groups may lack offsets until a sync finds their topics mirroring and all nodes upgraded: {groups}",
-            Remedy.FINISH_GROUP_UPGRADE),
-    STREAMS_GROUPS(
-            DIFFERS,
-            "streams groups are not served until all nodes are upgraded: {groups}",
             Remedy.FINISH_GROUP_UPGRADE),
     SHARE_REPEATS(
             REPEATS,
@@ -880,7 +869,6 @@ public enum StatusCode {
             DIFFERS, "the scrub could not verify {count} of the logs, first {reason}", Remedy.FIX_DISK_AND_SCRUB),
     SCRUB_OVERDUE(DIFFERS, "no scrub pass has been completed for {days} days", Remedy.RUN_SCRUB),
     SCRUB_UNREACHABLE(DIFFERS, "the result of its scrub is unknown: {reason}", Remedy.SCRUB_AGAIN),
-    SCRUB_UNSUPPORTED(DIFFERS, "its release has no scrub", Remedy.UPGRADE_NODE),
     CHECK_UNFINISHED(DIFFERS, "the check did not finish on node {nodeId}"),
 
     // Rounds of the backup
@@ -891,7 +879,6 @@ public enum StatusCode {
             Remedy.FIX_BACKUP),
     BACKUP_ABSENT(DIFFERS, "the cluster has stored no complete point in {url} yet", Remedy.FIX_BACKUP),
     BACKUP_FROZEN(DIFFERS, "the cluster is not backed up while it is frozen"),
-    BACKUP_AWAITS_UPGRADE(DIFFERS, "the backup begins when all nodes run a release that has it"),
     BACKUP_URL_DIFFERS(
             DIFFERS, "its bucket.url is {own}, but the cluster's backup is in {url}", Remedy.ALIGN_BUCKET_URL),
     BUCKET_HAS_ONLY_COPY(
@@ -1411,10 +1398,6 @@ public enum StatusCode {
     PUSH_MORE_PARTITIONS(
             DIFFERS,
             "the topic has {target} partitions on the target and {partitions} on this cluster; end a running push with --off, and add the missing ones on this cluster"),
-    PUSH_START_TOO_HIGH(
-            DIFFERS,
-            "partition {partition} starts {offsets} offsets above the target's end, and a push of an earlier release fills at most {limit}",
-            Remedy.EXPORT),
     PUSH_TOO_SPARSE(
             DIFFERS,
             "partition {partition} has about {offsets} offsets without a visible record, and a push of an earlier release fills at most {limit}",
@@ -1525,9 +1508,6 @@ public enum StatusCode {
             "the recovered point lacks handed-over records of partition {partitions}, which had not been copied back, so a failover cannot restore them;"
                     + " to get them, recover a point from before the handover",
             Remedy.FORCE),
-    HANDOVER_RETAINS_NOTHING(
-            DIFFERS,
-            "not all nodes are upgraded, so the target has the only copy of the pushed records until they are copied back"),
     HANDOVER_NO_STATUS(DIFFERS, "the partition leaders have not reported yet"),
     HANDOVER_RETRYING(DIFFERS, "a step is repeated: {reason}"),
     HANDOVER_RESTORING_CONFIGS(DIFFERS, "the target's configs are being restored"),

@@ -43,14 +43,18 @@ final class FakeBroker implements AutoCloseable {
         Map<Short, Function<Request, ApiMessage>> all = new ConcurrentHashMap<>(answers);
         all.putIfAbsent(
                 ApiTable.API_VERSIONS,
-                request -> ApiVersionsAnswer.build(
-                        request.version(), (ApiVersionsRequestData) request.body(), "c", 1, true));
-        Channel listener = bind(group, host, port, channel -> channel.pipeline()
-                .addLast(new FrameDecoder(1 << 20), new ServerCodec(), new Answering(request -> {
-                    Function<Request, ApiMessage> answer = all.get(request.api().key());
-                    ApiMessage body = answer == null ? null : answer.apply(request);
-                    return body == null ? null : new Response(request, body);
-                })));
+                request -> ApiVersionsAnswer.build(request.version(), (ApiVersionsRequestData) request.body(), "c", 1));
+        Channel listener = bind(
+                group,
+                host,
+                port,
+                channel -> channel.pipeline()
+                        .addLast(new FrameDecoder(1 << 20), new ServerCodec(), new Answering(request -> {
+                            Function<Request, ApiMessage> answer =
+                                    all.get(request.api().key());
+                            ApiMessage body = answer == null ? null : answer.apply(request);
+                            return body == null ? null : new Response(request, body);
+                        })));
         FakeBroker broker = new FakeBroker(listener);
         broker.answers.putAll(all);
         return broker;
@@ -58,8 +62,11 @@ final class FakeBroker implements AutoCloseable {
 
     /** Each frame that arrives goes to the function, which writes what it likes, as it likes. */
     static FakeBroker raw(EventLoopGroup group, java.util.function.BiConsumer<ChannelHandlerContext, ByteBuf> onFrame) {
-        return new FakeBroker(bind(group, "127.0.0.1", 0, channel -> channel.pipeline()
-                .addLast(new FrameDecoder(1 << 20), new ChannelInboundHandlerAdapter() {
+        return new FakeBroker(bind(
+                group,
+                "127.0.0.1",
+                0,
+                channel -> channel.pipeline().addLast(new FrameDecoder(1 << 20), new ChannelInboundHandlerAdapter() {
                     @Override
                     public void channelRead(ChannelHandlerContext ctx, Object message) {
                         ByteBuf frame = (ByteBuf) message;

@@ -71,15 +71,14 @@ class PeerCompatibilityTest {
     }
 
     private static ApiVersionsResponseData versions(Request request) {
-        return ApiVersionsAnswer.build(request.version(), (ApiVersionsRequestData) request.body(), "c", 1, true);
+        return ApiVersionsAnswer.build(request.version(), (ApiVersionsRequestData) request.body(), "c", 1);
     }
 
     @ParameterizedTest(name = "{0}")
     @CsvSource({
         "this release, true, true, 10014, true, 1",
-        "the first release, false, true, 10013, true, 2",
         "a vendor with some of the keys, false, false, 10007, false, 1",
-        "a vendor with all of the keys, false, false, 10013, false, 2"
+        "a vendor with all of the keys, false, false, 10013, false, 1"
     })
     void privateApisAreUsedOnlyWithKagami(
             String peer, boolean namesItself, boolean hidesKeys, short lastKey, boolean kagami, int requests)
@@ -179,9 +178,12 @@ class PeerCompatibilityTest {
 
     @Test
     void rebootstrapRequiredClosesAllConnectionsAndReturnsToTheBootstrapServers() throws Exception {
-        try (FakeBroker retired =
-                        FakeBroker.start(group, Map.of(MetadataExchange.KEY, request -> new MetadataResponseData()
-                                .setErrorCode(Errors.REBOOTSTRAP_REQUIRED.code())));
+        try (FakeBroker retired = FakeBroker.start(
+                        group,
+                        Map.of(
+                                MetadataExchange.KEY,
+                                request ->
+                                        new MetadataResponseData().setErrorCode(Errors.REBOOTSTRAP_REQUIRED.code())));
                 FakeBroker bootstrap = FakeBroker.start(
                         group, Map.of(MetadataExchange.KEY, request -> new MetadataResponseData().setClusterId("c")));
                 NettyClusterClient client = new NettyClusterClient(options(bootstrap), group)) {

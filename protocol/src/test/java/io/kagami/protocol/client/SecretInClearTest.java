@@ -54,12 +54,7 @@ class SecretInClearTest {
             });
         }
         NettyConnection connection = new NettyConnection(
-                node,
-                InetAddress.getByName(host),
-                options,
-                channel,
-                handler,
-                ApiRanges.of(versions, PeerIdentity.KAGAMI));
+                node, InetAddress.getByName(host), options, channel, handler, ApiRanges.of(versions));
 
         CompletableFuture<Reply> response = connection.send(request);
         channel.runPendingTasks();

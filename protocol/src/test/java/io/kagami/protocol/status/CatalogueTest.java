@@ -24,7 +24,6 @@ class CatalogueTest {
             StatusCode.CUT_OLD,
             StatusCode.CUT_SOURCE_IS_MIRROR,
             StatusCode.CUT_TOPIC_HIDDEN,
-            StatusCode.OFFSET_GAP_BLOCKS_PUSH,
             StatusCode.PARTITIONS_REMOVED,
             StatusCode.PREFIX_EFFECT,
             StatusCode.EPOCH_TOO_HIGH,

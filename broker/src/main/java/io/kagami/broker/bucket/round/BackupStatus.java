@@ -6,7 +6,6 @@ import io.kagami.broker.metadata.core.BucketState;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.Freeze;
 import io.kagami.broker.network.check.NodeFinding;
-import io.kagami.mirror.core.Feature;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
@@ -42,12 +41,7 @@ public record BackupStatus(long ageMs, long intervalMs, Notice summary, List<Nod
 
     /** Why no round may run. */
     static Optional<Notice> suspension(ClusterImage image) {
-        if (Freeze.isFrozen(image)) {
-            return Optional.of(StatusCode.BACKUP_FROZEN.of());
-        }
-        return image.brokers().supports(Feature.BUCKET)
-                ? Optional.empty()
-                : Optional.of(StatusCode.BACKUP_AWAITS_UPGRADE.of());
+        return Freeze.isFrozen(image) ? Optional.of(StatusCode.BACKUP_FROZEN.of()) : Optional.empty();
     }
 
     static long intervalOf(Optional<BucketConfig> config) {
@@ -78,7 +72,6 @@ public record BackupStatus(long ageMs, long intervalMs, Notice summary, List<Nod
         if (absent || old || progress.misses() > 0) {
             findings.add(finding(absent || old, summary));
         }
-        suspension(image).ifPresent(cause -> findings.add(finding(false, cause)));
         progress.causes().forEach(cause -> findings.add(finding(GONE.stream().anyMatch(cause::is), cause)));
         if (config.isPresent()
                 && wallMs - bucket.target().sinceMs() < config.get().historyMs()) {

@@ -3,7 +3,6 @@ package io.kagami.broker.metadata.core;
 import io.kagami.broker.metadata.core.Incident.Affected;
 import io.kagami.broker.metadata.core.Incident.Kind;
 import io.kagami.broker.metadata.core.ReplicationChange.IncidentsDated;
-import io.kagami.mirror.core.Feature;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -124,12 +123,12 @@ final class Assignments {
         PartitionId id = new PartitionId(topic.id(), number);
         BucketHead head = bucket.head(id);
         long offloadedEnd = head.offloadedEnd();
-        if (brokers.supports(Feature.REPLICA_LOSS)) {
+        if (brokers.supports(PastFeature.REPLICA_LOSS)) {
             PartitionImage.LogEnd end = before.logEnds().get(after.leader());
             (change.lostOnlyLog() ? lostLogs : uncleanlyElected)
                     .add(Affected.of(topic, number, after, end == null ? -1 : Math.max(end.offset(), offloadedEnd)));
         }
-        if (brokers.supports(Feature.BUCKET_REFILL) && head.endOffset() > offloadedEnd) {
+        if (brokers.supports(PastFeature.BUCKET_REFILL) && head.endOffset() > offloadedEnd) {
             bucket = bucket.with(id, head.withRevision(state.index() + 1).withRefillDue(true));
         } else if (change.lostOnlyLog() && after.mirroring().readOnly()) {
             // The mirror copies its source again, which may differ from the bucket's copy below an equal last batch.

@@ -79,6 +79,17 @@ public final class Brokers {
         return metadataVersion >= feature.metadataVersion();
     }
 
+    boolean supports(PastFeature feature) {
+        return metadataVersion >= feature.metadataVersion;
+    }
+
+    /** The nodes beside which a node with this metadata version must not run: those that are older than its previous release. */
+    public List<BrokerImage> tooOldFor(int version) {
+        return nodes().stream()
+                .filter(node -> node.registration().version() < version - 1)
+                .toList();
+    }
+
     /** Whether the nodes differ at most in what changes while they run, so that every {@link ReplicationPolicy} is the same. */
     public boolean sameRegistrations(Brokers other) {
         return nodes.size() == other.nodes.size()
@@ -100,7 +111,7 @@ public final class Brokers {
         int heapUnits = next.supports(Feature.FORMAT_11)
                 ? node(node.id()).map(BrokerImage::heapUnits).orElse(0)
                 : 0;
-        return with(new BrokerImage(node, epoch, true, next.supports(Feature.REPLICA_LOSS), stamps, heapUnits));
+        return with(new BrokerImage(node, epoch, true, next.supports(PastFeature.REPLICA_LOSS), stamps, heapUnits));
     }
 
     Brokers with(BrokerImage node) {

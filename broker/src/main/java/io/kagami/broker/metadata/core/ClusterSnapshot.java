@@ -1,7 +1,6 @@
 package io.kagami.broker.metadata.core;
 
 import io.kagami.mirror.MirrorSpec;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Forwarding;
 import io.kagami.mirror.push.core.TargetMemory;
 import java.nio.BufferUnderflowException;
@@ -20,11 +19,11 @@ public final class ClusterSnapshot {
     private static final short VERSION_12 = 12;
     /** Has no {@link BucketState}. It is written while the cluster has no backup. */
     private static final short VERSION_11 = 11;
-    /** Has no memory in pushes, and no retained records. It is written until all nodes have format 8. */
+    /** Has no memory in pushes, and no retained records. */
     private static final short VERSION_10 = 10;
-    /** Has no directory stamps, lost replicas, incidents, operations, pushes or forwarding. It is still written while a cluster has nodes that cannot read a later one. */
+    /** Has no directory stamps, lost replicas, incidents, operations, pushes or forwarding. */
     private static final short VERSION_9 = 9;
-    /** Has no {@link Mirroring} either, and is written for the same reason. */
+    /** Has no {@link Mirroring} either. */
     private static final short VERSION_8 = 8;
     /** Has no brokers and no assignments. */
     private static final short VERSION_7 = 7;
@@ -50,20 +49,20 @@ public final class ClusterSnapshot {
         out.int16(version).int64(state.index()).string(state.clusterId()).int64(state.nextProducerId());
         out.list(sorted(state.topics()), e -> write(out, e.getValue(), version));
         out.list(sorted(state.mirrors()), e -> write(out, e.getValue(), version));
-        out.list(sorted(state.retired()), e -> out.uuid(e.getKey())
-                .string(e.getValue().name())
-                .int64(e.getValue().index())
-                .int32(e.getValue().leaderEpoch()));
+        out.list(
+                sorted(state.retired()),
+                e -> out.uuid(e.getKey())
+                        .string(e.getValue().name())
+                        .int64(e.getValue().index())
+                        .int32(e.getValue().leaderEpoch()));
         out.list(sorted(state.brokerConfigs()), e -> out.string(e.getKey()).strings(e.getValue()));
         out.int64(state.producerIdsPassed());
         out.list(sorted(state.groupConfigs()), e -> out.string(e.getKey()).strings(e.getValue()));
         out.list(sorted(state.subscriptions()), e -> out.string(e.getKey()).strings(e.getValue()));
         SecurityCodec.writeState(out, state.security());
-        ReplicationCodec.write(out, state.brokers(), version >= VERSION_10);
-        if (version >= VERSION_10) {
-            state.incidents().write(out);
-            state.operations().write(out);
-        }
+        ReplicationCodec.write(out, state.brokers(), true);
+        state.incidents().write(out);
+        state.operations().write(out);
         if (version >= VERSION_12) {
             state.bucket().write(out);
         }
@@ -77,12 +76,7 @@ public final class ClusterSnapshot {
         } else if (!state.bucket().equals(BucketState.NONE)) {
             return VERSION_12;
         }
-        Brokers brokers = state.brokers();
-        if (brokers.supports(Feature.REPLICA_LOSS)) {
-            return brokers.supports(Feature.FORMAT_8) ? VERSION_11 : VERSION_10;
-        }
-        // A single node sends its snapshot to no older peer.
-        return brokers.singleNode() || brokers.supports(Feature.REPLICATED_MIRRORS) ? VERSION_9 : VERSION_8;
+        return VERSION_11;
     }
 
     /** @throws IllegalStateException when the bytes are no snapshot that this program knows */
@@ -160,25 +154,17 @@ public final class ClusterSnapshot {
         out.uuid(topic.sourceTopicId()).int64(topic.desiredIndex());
         ClusterRecordCodec.write(out, topic.permits());
         out.list(topic.partitionImages(), partition -> {
-            ReplicationCodec.write(out, partition, version >= VERSION_10);
-            if (version >= VERSION_9) {
-                ReplicationCodec.write(out, partition.mirroring());
-            }
-            if (version >= VERSION_11) {
-                PushCodec.write(out, partition.mirroring().copyBack());
-            }
+            ReplicationCodec.write(out, partition, true);
+            ReplicationCodec.write(out, partition.mirroring());
+            PushCodec.write(out, partition.mirroring().copyBack());
         });
-        if (version >= VERSION_10) {
-            out.list(Stream.ofNullable(topic.push()).toList(), push -> {
-                PushCodec.write(out, push);
-                if (version >= VERSION_11) {
-                    PushCodec.write(out, push.memory());
-                }
-            });
-            out.string(topic.forwarding().stage().name())
-                    .int32(topic.forwarding().namespace())
-                    .int64(topic.forwarding().index());
-        }
+        out.list(Stream.ofNullable(topic.push()).toList(), push -> {
+            PushCodec.write(out, push);
+            PushCodec.write(out, push.memory());
+        });
+        out.string(topic.forwarding().stage().name())
+                .int32(topic.forwarding().namespace())
+                .int64(topic.forwarding().index());
         if (version >= VERSION) {
             out.string(topic.formerSource());
         }

@@ -2,7 +2,6 @@ package io.kagami.broker.metadata.core;
 
 import io.kagami.broker.metadata.core.ClusterState.Change;
 import io.kagami.log.core.ProducerAlias;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Forwarding;
 import io.kagami.mirror.core.Forwarding.Stage;
 import io.kagami.mirror.core.role.Command;
@@ -46,7 +45,7 @@ public record ForwardingSet(String mirror, int term, List<Uuid> topicIds, Stage 
 
     /** A pause may have been recorded since the coordinator decided. */
     private boolean mayForward(ClusterState state, TopicImage topic) {
-        return !state.brokers().supports(Feature.ROLE_RULES)
+        return !state.brokers().supports(PastFeature.ROLE_RULES)
                 || RoleRules.decide(topic.role(), Command.FORWARD, mirror).proceeds();
     }
 

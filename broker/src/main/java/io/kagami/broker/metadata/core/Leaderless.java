@@ -1,6 +1,5 @@
 package io.kagami.broker.metadata.core;
 
-import io.kagami.mirror.core.Feature;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -31,7 +30,7 @@ public record Leaderless(SortedSet<Integer> down, SortedSet<Integer> offline) {
     }
 
     private static List<Integer> candidates(PartitionImage partition, Brokers brokers) {
-        if (brokers.supports(Feature.REPLICA_LOSS) && partition.elr().isEmpty()) {
+        if (brokers.supports(PastFeature.REPLICA_LOSS) && partition.elr().isEmpty()) {
             return LogComparison.of(partition)
                     .required(id ->
                             brokers.hasReturned(id) && !partition.offline().contains(id));

@@ -111,7 +111,7 @@ public sealed interface MirrorRecord extends ClusterRecord {
 
         /** The check of this record, for a caller that has only an image. */
         public Optional<Refusal> checkAgainst(ClusterImage state) {
-            if (!state.brokers().supports(Feature.OPERATIONS)) {
+            if (!state.brokers().supports(PastFeature.OPERATIONS)) {
                 return Optional.of(Refusal.of(
                         Errors.UNSUPPORTED_VERSION,
                         "Applying a file needs the same release on every node; finish the upgrade first."));
@@ -319,7 +319,7 @@ public sealed interface MirrorRecord extends ClusterRecord {
                 return ClusterRules.unknownMirror(name);
             }
             // A recreate has no active push yet while it deletes the target's topic.
-            if (state.brokers().supports(Feature.ROLE_RULES) && runs(state, MirrorOperation.Kind.PUSH)) {
+            if (state.brokers().supports(PastFeature.ROLE_RULES) && runs(state, MirrorOperation.Kind.PUSH)) {
                 return busy("starting a push");
             }
             // The topics are writable before their receipts are written, and those are the only record of the loss.
@@ -344,7 +344,7 @@ public sealed interface MirrorRecord extends ClusterRecord {
         @Override
         public void apply(Change change) {
             String source = change.mirrors.get(name).sourceClusterId();
-            String heir = source != null && change.brokers.supports(Feature.REPLICA_LOSS)
+            String heir = source != null && change.brokers.supports(PastFeature.REPLICA_LOSS)
                     ? AclOwners.deletedMirrorOf(source)
                     : AclOwners.MANUAL;
             String formerSource = change.brokers.supports(Feature.FORMAT_11) ? source : null;
@@ -359,7 +359,8 @@ public sealed interface MirrorRecord extends ClusterRecord {
 
         private void deleteMirror(Change change, String formerSource) {
             for (TopicImage topic : change.topicIndex.topicsOf(name).values()) {
-                Set<Permit> permits = topic.flags().afterDeletionOfMirror(change.brokers.supports(Feature.ROLE_RULES));
+                Set<Permit> permits =
+                        topic.flags().afterDeletionOfMirror(change.brokers.supports(PastFeature.ROLE_RULES));
                 change.put(withMirror(topic, null, null, Uuid.ZERO_UUID, 0, permits)
                         .withFormerSource(formerSource)
                         .withForwarding(Forwarding.NONE)
@@ -399,14 +400,14 @@ public sealed interface MirrorRecord extends ClusterRecord {
             }
             // Before format version 8, the second of two concurrent starts was applied too.
             boolean repeated =
-                    topic.role().isMirroredBy(mirror) && !state.brokers().supports(Feature.ROLE_RULES);
+                    topic.role().isMirroredBy(mirror) && !state.brokers().supports(PastFeature.ROLE_RULES);
             Optional<Refusal> refusal = ClusterRules.checkStart(topic, ClusterRules.replayedRole(state, topic), mirror)
                     .or(() -> PrefixRules.checkTopic(state, mirror, topic.name()));
             if (refusal.isPresent() && !repeated) {
                 return refusal.get();
             }
             Optional<Notice> push = state.operations().startingPushOf(topic.name());
-            if (push.isPresent() && state.brokers().supports(Feature.ROLE_RULES)) {
+            if (push.isPresent() && state.brokers().supports(PastFeature.ROLE_RULES)) {
                 return Refusal.of(
                         MirrorError.INVALID_CLUSTER_MIRROR_STATE, push.get().text());
             }
@@ -499,7 +500,7 @@ public sealed interface MirrorRecord extends ClusterRecord {
                             "Topic '" + name + "' is stopped in the mirror '" + mirror + "': start it again.");
                 }
                 // Another command may have changed the role since the coordinator decided.
-                Optional<Notice> cause = state.brokers().supports(Feature.ROLE_RULES)
+                Optional<Notice> cause = state.brokers().supports(PastFeature.ROLE_RULES)
                         ? ClusterRules.refusal(topic, topic.role(), command, mirror)
                         : Optional.empty();
                 if (cause.isPresent()) {
@@ -518,7 +519,8 @@ public sealed interface MirrorRecord extends ClusterRecord {
                 if (topic.role().isStopped()) {
                     return; // two commands at once: one stop, so one stop id
                 }
-                Set<Permit> next = topic.flags().after(desired, permits, change.brokers.supports(Feature.ROLE_RULES));
+                Set<Permit> next =
+                        topic.flags().after(desired, permits, change.brokers.supports(PastFeature.ROLE_RULES));
                 change.put(withMirror(topic, topic.mirror(), desired, topic.sourceTopicId(), change.index, next));
             });
         }
@@ -556,7 +558,7 @@ public sealed interface MirrorRecord extends ClusterRecord {
                                     topic.desired(),
                                     topic.sourceTopicId(),
                                     topic.desiredIndex(),
-                                    topic.flags().afterRefill(change.brokers.supports(Feature.ROLE_RULES)))
+                                    topic.flags().afterRefill(change.brokers.supports(PastFeature.ROLE_RULES)))
                             .mapPartitions(partition ->
                                     partition.with(partition.mirroring().with(null))));
                 }

@@ -5,7 +5,6 @@ import static io.kagami.broker.metadata.core.PartitionImage.NO_LEADER;
 import io.kagami.broker.metadata.core.PartitionImage.LogEnd;
 import io.kagami.broker.metadata.core.ReplicationChange.Failure;
 import io.kagami.broker.metadata.core.ReplicationChange.IsrChange;
-import io.kagami.mirror.core.Feature;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -74,7 +73,7 @@ final class PartitionChange {
         if (!replicas.contains(broker)) {
             return;
         }
-        boolean tracksLoss = failure == Failure.LOST && brokers.supports(Feature.REPLICA_LOSS);
+        boolean tracksLoss = failure == Failure.LOST && brokers.supports(PastFeature.REPLICA_LOSS);
         // A single node has no other replica to elect, so it stays the leader.
         if (brokers.singleNode()) {
             // A new leader epoch tells consumers that offsets are reused. A mirror fetches the same records again.
@@ -119,7 +118,7 @@ final class PartitionChange {
             return;
         }
         // A leader may resign in favor of enough in-sync followers, as it does when its disk is full.
-        boolean mayResign = brokers.supports(Feature.REPLICA_LOSS)
+        boolean mayResign = brokers.supports(PastFeature.REPLICA_LOSS)
                 && isr.containsAll(members.keySet())
                 && members.size() >= policy.minIsr(replicas.size() - adding.size());
         if (!members.containsKey(leader) && !mayResign) {
@@ -158,7 +157,7 @@ final class PartitionChange {
     /** {@link ReplicationRules#checkReassignment} has accepted the target. An empty one cancels the reassignment. */
     void reassign(List<Integer> wanted, long index) {
         List<Integer> target = wanted.isEmpty() ? minus(replicas, adding) : wanted;
-        if (brokers.supports(Feature.REPLICATED_MIRRORS)) {
+        if (brokers.supports(PastFeature.REPLICATED_MIRRORS)) {
             // A broker that was down may have kept a log from an earlier assignment, and has missed its truncations.
             mirroring = mirroring.truncate(minus(target, replicas), Truncation.restartAt(0), index);
         }
@@ -253,7 +252,7 @@ final class PartitionChange {
         if (next.size() >= policy.minIsr(replicas.size() - adding.size())) {
             elr = List.of();
             lastKnownElr = List.of();
-            if (brokers.supports(Feature.REPLICA_LOSS) && !next.containsAll(isr)) {
+            if (brokers.supports(PastFeature.REPLICA_LOSS) && !next.containsAll(isr)) {
                 lastRemoved = minus(isr, next);
             }
         } else {
@@ -270,7 +269,10 @@ final class PartitionChange {
             return;
         }
         Optional<Integer> clean = firstAvailable(elr)
-                .or(brokers.supports(Feature.REPLICA_LOSS) ? this::bestOfComparedLogs : this::mostCompleteOfVersion4);
+                .or(
+                        brokers.supports(PastFeature.REPLICA_LOSS)
+                                ? this::bestOfComparedLogs
+                                : this::mostCompleteOfVersion4);
         Optional<Integer> unclean = uncleanRequested || policy.uncleanElection() ? leastBehind() : Optional.empty();
         if (clean.isPresent() && !(elr.isEmpty() && lastKnownElr.isEmpty())) {
             lossy |= elr.isEmpty() && comparison().provesLoss(clean.get());
@@ -329,7 +331,7 @@ final class PartitionChange {
 
     /** The candidate of an unclean election. A last known eligible replica had all committed records until it crashed. */
     private Optional<Integer> leastBehind() {
-        if (brokers.supports(Feature.REPLICA_LOSS)) {
+        if (brokers.supports(PastFeature.REPLICA_LOSS)) {
             // Only an operator's request elects a lost replica while another one may return.
             return firstAvailable(
                     comparison().best(replicasThat(id -> available(id) && (uncleanRequested || !lost.contains(id)))));

@@ -1,6 +1,5 @@
 package io.kagami.broker.metadata.core;
 
-import io.kagami.mirror.core.Feature;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -138,7 +137,7 @@ public record PartitionImage(
         if (leader != NO_LEADER) {
             return false;
         }
-        return brokers.supports(Feature.REPLICA_LOSS)
+        return brokers.supports(PastFeature.REPLICA_LOSS)
                 ? replicas.size() > 1 && replicas.contains(replica)
                 : elr.isEmpty() && lastKnownElr.size() > 1 && lastKnownElr.contains(replica);
     }

@@ -2,7 +2,6 @@ package io.kagami.broker.metadata.core;
 
 import io.kagami.broker.metadata.core.ClusterState.Change;
 import io.kagami.mirror.core.Desired;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Forwarding;
 import io.kagami.mirror.core.role.Command;
 import io.kagami.mirror.core.role.RoleFlags;
@@ -78,7 +77,7 @@ public sealed interface PushRecord extends ClusterRecord {
         }
     }
 
-    /** Requires format 8. It leaves the push's index as it is. */
+    /** It leaves the push's index as it is. */
     record Remembered(Uuid topicId, String mirror, int term, TargetMemory memory) implements PushRecord {
         @Override
         public RecordType type() {
@@ -154,11 +153,13 @@ public sealed interface PushRecord extends ClusterRecord {
         @Override
         public void write(ByteWriter out) {
             out.string(mirror).int32(term);
-            out.list(changes, each -> out.uuid(each.topicId())
-                    .int64(each.expectedIndex())
-                    .string(each.stage().name())
-                    .int8(each.paused() ? 1 : 0)
-                    .int8(each.recovers() ? 1 : 0));
+            out.list(
+                    changes,
+                    each -> out.uuid(each.topicId())
+                            .int64(each.expectedIndex())
+                            .string(each.stage().name())
+                            .int8(each.paused() ? 1 : 0)
+                            .int8(each.recovers() ? 1 : 0));
         }
 
         static StagesChanged read(ByteReader in) {
@@ -354,11 +355,13 @@ public sealed interface PushRecord extends ClusterRecord {
 
         @Override
         public void write(ByteWriter out) {
-            out.list(logs, each -> out.uuid(each.partition().topicId())
-                    .int32(each.partition().partition())
-                    .int32(each.electedEpoch())
-                    .int64(each.stopId())
-                    .int64(each.endOffset()));
+            out.list(
+                    logs,
+                    each -> out.uuid(each.partition().topicId())
+                            .int32(each.partition().partition())
+                            .int32(each.electedEpoch())
+                            .int64(each.stopId())
+                            .int64(each.endOffset()));
         }
 
         static Restored read(ByteReader in) {
@@ -374,7 +377,7 @@ public sealed interface PushRecord extends ClusterRecord {
     private static boolean accepts(ClusterState state, TopicImage topic, String mirror) {
         return !topic.role().isWrittenByMirror()
                 || topic.role().isPushedBy(mirror)
-                || (state.brokers().supports(Feature.RELAY)
+                || (state.brokers().supports(PastFeature.RELAY)
                         && RoleRules.decide(topic.role(), Command.PUSH, mirror).proceeds());
     }
 

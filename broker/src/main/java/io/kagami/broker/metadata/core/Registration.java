@@ -27,6 +27,9 @@ public record Registration(
     /** The metadata version of this release. */
     public static final int VERSION = 9;
 
+    /** The release with the version before that, from which a rolling upgrade starts. */
+    public static final String PREVIOUS_RELEASE = "0.10.0";
+
     /** The first version with registrations and assignments. Its mirrors need a cluster of one node. */
     static final int VERSION_2 = 2;
 
@@ -45,16 +48,6 @@ public record Registration(
     static final int VERSION_8 = 8;
 
     public record Endpoint(String host, int port) {}
-
-    /** Whether the node's release has a scrub. */
-    public boolean scrubs() {
-        return version > VERSION_5;
-    }
-
-    /** Whether the node's release can report its version. */
-    public boolean reportsVersion() {
-        return version > VERSION_5;
-    }
 
     /** The format version of the node's release; -1 below 7, and for a release after this one. */
     public int formatVersion() {

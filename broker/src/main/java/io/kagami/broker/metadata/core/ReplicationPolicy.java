@@ -1,6 +1,5 @@
 package io.kagami.broker.metadata.core;
 
-import io.kagami.mirror.core.Feature;
 import java.util.Map;
 import org.apache.kafka.common.config.TopicConfig;
 
@@ -41,7 +40,7 @@ public record ReplicationPolicy(int configuredMinIsr, boolean uncleanElection) {
         ReplicationPolicy defaults = new ReplicationPolicy(minIsr, unclean)
                 .overriddenBy(brokerConfigs.getOrDefault(ClusterImage.ALL_BROKERS, Map.of()));
         if (OwnTopics.contains(topic)) {
-            int least = brokers.supports(Feature.REPLICA_LOSS) ? UNSET : INTERNAL_MIN_ISR_OF_VERSION_4;
+            int least = brokers.supports(PastFeature.REPLICA_LOSS) ? UNSET : INTERNAL_MIN_ISR_OF_VERSION_4;
             defaults = new ReplicationPolicy(Math.max(least, defaults.configuredMinIsr), false);
         }
         return defaults.overriddenBy(overrides);

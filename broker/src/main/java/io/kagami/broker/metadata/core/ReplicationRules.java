@@ -1,7 +1,6 @@
 package io.kagami.broker.metadata.core;
 
 import io.kagami.broker.metadata.core.ReplicationChange.Reassignment;
-import io.kagami.mirror.core.Feature;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -30,7 +29,7 @@ public final class ReplicationRules {
         if (known.isEmpty()
                 && !brokers.nodes().isEmpty()
                 && !image.mirrors().isEmpty()
-                && !brokers.supports(Feature.REPLICATED_MIRRORS)) {
+                && !brokers.supports(PastFeature.REPLICATED_MIRRORS)) {
             return refuse(
                     Errors.INVALID_REGISTRATION,
                     "Node " + node.id() + " cannot join, because the cluster has the mirrors "
@@ -103,7 +102,7 @@ public final class ReplicationRules {
             String topic =
                     image.topic(reassignment.id().topicId()).orElseThrow().name();
             return OwnTopics.reserved(topic)
-                            && !image.brokers().supports(Feature.REPLICATED_MIRRORS)
+                            && !image.brokers().supports(PastFeature.REPLICATED_MIRRORS)
                             && !reassignment.target().equals(partition.replicas())
                     ? refuse(
                             Errors.INVALID_TOPIC_EXCEPTION,
@@ -118,7 +117,7 @@ public final class ReplicationRules {
 
     static Optional<Refusal> checkMirrorsPossible(ClusterImage image) {
         // Every release runs mirrors on a single node.
-        return image.brokers().singleNode() || image.brokers().supports(Feature.REPLICATED_MIRRORS)
+        return image.brokers().singleNode() || image.brokers().supports(PastFeature.REPLICATED_MIRRORS)
                 ? Optional.empty()
                 : refuse(
                         Errors.UNSUPPORTED_VERSION,

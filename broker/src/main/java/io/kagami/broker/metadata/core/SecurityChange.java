@@ -2,7 +2,6 @@ package io.kagami.broker.metadata.core;
 
 import io.kagami.broker.metadata.core.ClusterState.Change;
 import io.kagami.mirror.MirrorSpec;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.role.TopicRole;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclOwners;
@@ -33,7 +32,7 @@ public sealed interface SecurityChange extends ClusterRecord {
         @Override
         public Refusal check(ClusterState state) {
             if (AclOwners.isSystem(owner)) {
-                return state.brokers().supports(Feature.OPERATIONS)
+                return state.brokers().supports(PastFeature.OPERATIONS)
                         ? null
                         : Refusal.of(
                                 Errors.UNSUPPORTED_VERSION,
@@ -159,10 +158,12 @@ public sealed interface SecurityChange extends ClusterRecord {
                     .int64(source.asOfMs())
                     .int64(source.position())
                     .int64(source.revision());
-            out.list(users, user -> out.string(user.name())
-                    .int64(user.expected())
-                    .string(user.standing().name())
-                    .strings(user.changes()));
+            out.list(
+                    users,
+                    user -> out.string(user.name())
+                            .int64(user.expected())
+                            .string(user.standing().name())
+                            .strings(user.changes()));
             out.list(retired, out::int64).string(decoySeed);
         }
 
@@ -234,7 +235,7 @@ public sealed interface SecurityChange extends ClusterRecord {
         /** A failover or an operator's change can overtake the record. */
         @Override
         public Refusal check(ClusterState state) {
-            if (!state.brokers().supports(Feature.QUOTA_SYNC)) {
+            if (!state.brokers().supports(PastFeature.QUOTA_SYNC)) {
                 return Refusal.of(
                         Errors.UNSUPPORTED_VERSION,
                         "The quota sync needs the same release on every node; finish the upgrade first.");

@@ -21,7 +21,6 @@ import io.kagami.protocol.MirrorMessages.AcknowledgeMirrorLedgerRequest;
 import io.kagami.protocol.MirrorMessages.AlterClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.ApplyClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.Body;
-import io.kagami.protocol.MirrorMessages.BumpLeaderEpochsRequest;
 import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DeleteClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
@@ -32,11 +31,8 @@ import io.kagami.protocol.MirrorMessages.NodeVersionsRequest;
 import io.kagami.protocol.MirrorMessages.PlanClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.ReadKeptRangeRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerRequest;
-import io.kagami.protocol.MirrorMessages.ReadMirrorOffsetsRequest;
-import io.kagami.protocol.MirrorMessages.ReadMirrorStatesRequest;
 import io.kagami.protocol.MirrorMessages.ScrubRequest;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsRequest;
-import io.kagami.protocol.MirrorMessages.WriteMirrorStatesRequest;
 import io.kagami.protocol.MirrorMessages.WriteProduceJournalRequest;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.PrivateMessage;
@@ -61,7 +57,6 @@ public final class CommandTable {
             InspectionHandler inspections,
             LedgerHandler ledger,
             KeptRangeHandler ranges,
-            StateHandler states,
             ScrubHandler scrubs,
             VersionHandler versions,
             Handler nodeCalls) {}
@@ -224,13 +219,7 @@ public final class CommandTable {
                         on(NodeVersionsRequest.class, request -> to.versions.handle(request)));
             // The handler writes its own audit lines.
             case IMPORT_USERS -> new Command(Guard.cluster(ALTER), NOT_AUDITED, userImport);
-            case READ_MIRROR_STATES -> interBroker(NOT_AUDITED, on(ReadMirrorStatesRequest.class, to.states::read));
-            case WRITE_MIRROR_STATES ->
-                interBroker("mirror.write-states", on(WriteMirrorStatesRequest.class, to.states::write));
-            case READ_MIRROR_OFFSETS ->
-                interBroker(NOT_AUDITED, on(ReadMirrorOffsetsRequest.class, to.states::offsets));
-            case BUMP_LEADER_EPOCHS -> interBroker(NOT_AUDITED, on(BumpLeaderEpochsRequest.class, to.states::bump));
-            case NODE_CALLS -> interBroker(NOT_AUDITED, to.nodeCalls);
+            case NODE_CALLS -> interBroker(to.nodeCalls);
             // The controller listener authorizes and serves these itself.
             case NODE_MESSAGES, POLL_NODE_MESSAGES ->
                 new Command(Guard.OPEN, NOT_AUDITED, ClusterNetwork::refuseNodeMessages);
@@ -266,8 +255,8 @@ public final class CommandTable {
     }
 
     /** Refused on other listeners, with or without an authorizer. ClusterAction is not enough, because an ACL sync copies it from the source. */
-    private Command interBroker(String auditEvent, Handler handler) {
-        return new Command(Guard.cluster(CLUSTER_ACTION), auditEvent, (request, session) -> {
+    private Command interBroker(Handler handler) {
+        return new Command(Guard.cluster(CLUSTER_ACTION), NOT_AUDITED, (request, session) -> {
             if (session.listener().equals(interBrokerListener)) {
                 return handler.handle(request, session);
             }

@@ -103,7 +103,8 @@ public final class HungDiskHandler implements Handler {
         String waits = "The command is still waiting on node " + nodeId;
         if (api == PrivateApi.CHECK_CLUSTER_MIRROR) {
             MirrorFinding finding = FindingKind.HUNG_DISK.of(Severity.ERROR, StatusCode.CHECK_UNFINISHED.of(nodeId));
-            return new CheckClusterMirrorResponse((short) 0, null, 0, 0, -1, List.of(finding), null);
+            return new CheckClusterMirrorResponse(
+                    (short) 0, null, 0, 0, -1, List.of(finding), null, null, null, null, null);
         }
         boolean reads = api == PrivateApi.LIST_CLUSTER_MIRRORS || api == PrivateApi.DESCRIBE_CLUSTER_MIRRORS;
         return ErrorResponses.ofMirror(

@@ -3,7 +3,6 @@ package io.kagami.broker.mirror.api;
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.network.Access;
 import io.kagami.mirror.MirrorEngine;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicRequest;
@@ -40,26 +39,16 @@ record KeptHandler(Cluster cluster, MirrorEngine engine, Coordinators coordinato
     }
 
     private CompletionStage<ListKeptRecordsResponse> find(MirrorTopicsRequest request) {
-        requireUpgrade();
         TopicRequest topics = new TopicRequest(request.topics(), request.exclude(), Set.of());
         return request.mirror().isEmpty()
                 ? engine.unownedFiles(topics)
                 : coordinators.atCoordinator(request.mirror(), coordinator -> coordinator.kept(topics));
     }
 
-    private void requireUpgrade() {
-        if (!cluster.image().brokers().supports(Feature.KEPT_RECORDS)) {
-            throw new Refused(
-                    Errors.UNSUPPORTED_VERSION.code(),
-                    "This command needs the same release on every node. Finish the upgrade first.");
-        }
-    }
-
     /** A request without IDs accepts what is kept when it arrives. */
     CompletionStage<MirrorResponse> accept(MirrorTopicsRequest request, Access access) {
         Set<Permit> permits = MirrorHandler.validate(PrivateApi.ACCEPT_MIRROR_TOPICS, request, Permit.DRY_RUN);
         String id = MirrorHandler.operationId(request);
-        requireUpgrade();
         if (permits.contains(Permit.DRY_RUN)) {
             return find(request).thenApply(KeptHandler::preview);
         } else if (!request.keptIds().isEmpty()) {

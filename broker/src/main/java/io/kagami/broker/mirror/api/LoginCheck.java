@@ -13,7 +13,6 @@ import io.kagami.broker.security.core.LoginOffer;
 import io.kagami.broker.security.core.LoginReview;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.config.MirrorConfig;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.peer.Coordinators;
 import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
@@ -43,7 +42,7 @@ public record LoginCheck(Cluster cluster, NodeCalls calls, Coordinators coordina
             CompletionStage<CheckClusterMirrorResponse> check, String mirror, TopicRequest topics, Executor executor) {
         ClusterImage image = cluster.image();
         MirrorSpec spec = image.mirrors().get(mirror);
-        if (spec == null || !image.brokers().supports(Feature.LOGIN_CHECK)) {
+        if (spec == null) {
             return check;
         }
         ImportOwners owners = ImportOwners.of(image);

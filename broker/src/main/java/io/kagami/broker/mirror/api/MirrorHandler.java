@@ -16,7 +16,6 @@ import io.kagami.broker.security.core.ImportWarnings;
 import io.kagami.mirror.MirrorEngine;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.config.admission.ConfigAdmission;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.OperationRequest;
@@ -54,7 +53,6 @@ import io.kagami.protocol.acl.AclResource;
 import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.status.MirrorOperation;
 import io.kagami.protocol.status.Notice;
-import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumSet;
@@ -122,11 +120,6 @@ public final class MirrorHandler {
 
     CompletionStage<MirrorResponse> restore(MirrorTopicsRequest request) {
         Set<Permit> permits = validate(PrivateApi.RESTORE_MIRROR_TOPICS, request, Permit.FORCE, Permit.DRY_RUN);
-        if (!cluster.image().brokers().supports(Feature.OPERATIONS)) {
-            throw new Refused(
-                    Errors.UNSUPPORTED_VERSION.code(),
-                    "A restore needs the same release on every node. Finish the upgrade first.");
-        }
         TopicRequest selection = new TopicRequest(request.topics(), request.exclude(), permits);
         return coordinators.run(
                 request.mirror(),
@@ -145,11 +138,6 @@ public final class MirrorHandler {
 
     CompletionStage<MirrorResponse> forward(MirrorTopicsRequest request) {
         Set<Permit> permits = validate(PrivateApi.FORWARD_MIRROR_TOPICS, request, Permit.OFF, Permit.DRY_RUN);
-        if (!cluster.image().brokers().supports(Feature.OPERATIONS)) {
-            throw new Refused(
-                    Errors.UNSUPPORTED_VERSION.code(),
-                    "Forwarding needs the same release on every node. Finish the upgrade first.");
-        }
         TopicRequest topics = new TopicRequest(request.topics(), request.exclude(), permits);
         return sorted(coordinators.atCoordinator(request.mirror(), coordinator -> coordinator.forward(topics)))
                 .thenApply(
@@ -171,11 +159,6 @@ public final class MirrorHandler {
         require(
                 !permits.containsAll(Set.of(Permit.SKIP_TRANSACTIONS, Permit.APPEND_TRANSACTIONS)),
                 "Give only one of the options skip-transactions and append-transactions.");
-        if (!cluster.image().brokers().supports(permits.isEmpty() ? Feature.SOURCE_TAIL : Feature.UNDO)) {
-            throw new Refused(
-                    Errors.UNSUPPORTED_VERSION.code(),
-                    "A salvage needs the same release on every node. Finish the upgrade first.");
-        }
         if (permits.contains(Permit.APPEND)) {
             TopicSelector selector = TopicSelection.selector(request.topics(), request.exclude());
             cluster.image().topicsOf(request.mirror()).keySet().stream()
@@ -206,12 +189,6 @@ public final class MirrorHandler {
                 request.keptIds().isEmpty()
                         || (permits.contains(Permit.ACCEPT_CONFIG) && !permits.contains(Permit.DRY_RUN)),
                 "The IDs of a dry run confirm the option accept-config. Send them with that option, and without dry-run.");
-        // An earlier coordinator would run the command.
-        if (permits.contains(Permit.DRY_RUN) && !cluster.image().brokers().supports(Feature.LAST_COPY)) {
-            throw new Refused(
-                    Errors.INVALID_REQUEST.code(),
-                    "A dry run of recover needs the same release on every node. Finish the upgrade first.");
-        }
         return sorted(
                 engine.recover(request.mirror(), request.topics(), request.exclude(), permits, request.keptIds()));
     }
@@ -234,23 +211,10 @@ public final class MirrorHandler {
         require(
                 !permits.containsAll(Set.of(Permit.OFFSET_GAP, Permit.NO_OFFSET_GAP)),
                 "Give only one of the options offset-gap and no-offset-gap.");
-        // Until all nodes can read these permits, no mirror stores a failover that they could override.
-        if (!cluster.image().brokers().supports(Feature.STORED_FAILOVER)) {
-            permits.removeAll(Set.of(Permit.COVERED_OFFSETS, Permit.NO_OFFSET_GAP));
-        }
-        if (permits.contains(Permit.LATEST_OFFSETS)) {
-            // A drain ends at the latest offsets anyway, and so does any stop until all nodes can read the permit.
-            if (permits.contains(Permit.DRAIN) || !cluster.image().brokers().supports(Feature.FAILOVER_OPTIONS)) {
-                permits.remove(Permit.LATEST_OFFSETS);
-            }
-        }
-        if (permits.contains(Permit.CONSISTENT)) {
-            require(!permits.contains(Permit.DRAIN), "A drain loses nothing, so it takes no option consistent.");
-            if (!cluster.image().brokers().supports(Feature.FAILOVER_OPTIONS)) {
-                throw new Refused(
-                        Errors.UNSUPPORTED_VERSION.code(),
-                        StatusCode.CUT_NEEDS_UPGRADE.of().text());
-            }
+        if (permits.contains(Permit.DRAIN)) {
+            // A drain ends at the latest offsets anyway.
+            permits.remove(Permit.LATEST_OFFSETS);
+            require(!permits.contains(Permit.CONSISTENT), "A drain loses nothing, so it takes no option consistent.");
         }
         long timeoutMs = validTimeout(timeoutMs(request));
         TopicRequest selection = new TopicRequest(request.topics(), request.exclude(), permits);
@@ -304,11 +268,6 @@ public final class MirrorHandler {
         require(
                 offsets == null || (offsets >= 1 && offsets <= OffsetGap.SIZE_MAX),
                 "The offset gap must be auto, or between 1 and " + OffsetGap.SIZE_MAX + ".");
-        if (!cluster.image().brokers().supports(Feature.FAILOVER_OPTIONS)) {
-            throw new Refused(
-                    Errors.UNSUPPORTED_VERSION.code(),
-                    "An offset gap needs the same release on every node. Finish the upgrade, or fail over without it.");
-        }
         return offsets == null ? OffsetGap.AUTO : offsets;
     }
 

@@ -7,7 +7,6 @@ import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.network.Access;
 import io.kagami.mirror.MirrorSpec;
-import io.kagami.mirror.Texts;
 import io.kagami.mirror.config.MirrorKey;
 import io.kagami.mirror.config.admission.ConfigAdmission;
 import io.kagami.mirror.core.Feature;
@@ -104,7 +103,7 @@ public final class PushHandler {
                 .get()
                 .thenComposeAsync(
                         image -> {
-                            requireSupport(request, image, Feature.UNDO, "An undo");
+                            requireMirror(request, image);
 
                             // The source may have deleted the successor of a recreated topic too.
                             Stream<String> replaced = image.topicIndex().keptRanges().stream()
@@ -145,7 +144,11 @@ public final class PushHandler {
         if (request.sourceConfig() == null) {
             return CompletableFuture.completedFuture(Map.of());
         }
-        requireSupport(request, image, Feature.FORMAT_11, "An undo with its own credentials");
+        if (!image.brokers().supports(Feature.FORMAT_11)) {
+            throw new Refused(
+                    Errors.UNSUPPORTED_VERSION.code(),
+                    "An undo with its own credentials needs the same release on every node. Finish the upgrade first.");
+        }
         if (!access.check(AclOperation.ALTER_CONFIGS, AclResource.CLUSTER_MIRROR, request.mirror())) {
             throw new Refused(
                     Errors.CLUSTER_AUTHORIZATION_FAILED.code(),
@@ -174,7 +177,7 @@ public final class PushHandler {
                 .get()
                 .thenComposeAsync(
                         image -> {
-                            requireSupport(request, image, Feature.OPERATIONS, "A push");
+                            requireMirror(request, image);
 
                             boolean starts = kind == Kind.PUSH && !permits.contains(Permit.OFF);
                             List<String> names = isRepeated(request, image, id)
@@ -187,13 +190,6 @@ public final class PushHandler {
                             names.forEach(name -> authorize(
                                     name, access, kind == Kind.PUSH ? AclOperation.READ : AclOperation.ALTER));
                             List<String> unnamed = starts ? unnamed(request, names, image) : List.of();
-                            if (!unnamed.isEmpty() && !image.brokers().supports(Feature.PUSH_ORIGINS)) {
-                                throw new Refused(
-                                        Errors.UNSUPPORTED_VERSION.code(),
-                                        "A node of an earlier release cannot tell whether the target's topics are copies of "
-                                                + Texts.named(unnamed, Printable::of)
-                                                + ", which are outside the mirror. Name or exclude them, or finish the upgrade first.");
-                            }
                             return coordinators.run(
                                     request.mirror(),
                                     OperationRequest.resolved(
@@ -210,15 +206,9 @@ public final class PushHandler {
                 .collect(Collectors.toSet());
     }
 
-    private static void requireSupport(
-            MirrorTopicsRequest request, ClusterImage image, Feature feature, String command) {
+    private static void requireMirror(MirrorTopicsRequest request, ClusterImage image) {
         if (!image.mirrors().containsKey(request.mirror())) {
             throw MirrorHandler.unknown(request.mirror());
-        }
-        if (!image.brokers().supports(feature)) {
-            throw new Refused(
-                    Errors.UNSUPPORTED_VERSION.code(),
-                    command + " needs the same release on every node. Finish the upgrade first.");
         }
     }
 

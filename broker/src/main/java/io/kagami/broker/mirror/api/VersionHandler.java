@@ -77,12 +77,6 @@ public final class VersionHandler {
         if (node.id() == cluster.nodeId()) {
             return completedFuture(own);
         }
-        if (!node.registration().reportsVersion()) {
-            return completedFuture(
-                    node.registration().broker() && node.fenced()
-                            ? unreachable(node, "it is fenced")
-                            : absent(node, State.EARLIER_RELEASE, null));
-        }
         return node.registration().broker()
                 ? calls.on(node.id(), VersionCalls.class, "", TIMEOUT_MS).describe()
                 : describeController(node);
@@ -107,10 +101,7 @@ public final class VersionHandler {
     }
 
     private static NodeVersion unreachable(BrokerImage node, String reason) {
-        return absent(node, State.UNREACHABLE, reason);
-    }
-
-    private static NodeVersion absent(BrokerImage node, State state, String reason) {
-        return new NodeVersion(node.id(), state, null, null, node.registration().formatVersion(), reason);
+        return new NodeVersion(
+                node.id(), State.UNREACHABLE, null, null, node.registration().formatVersion(), reason);
     }
 }

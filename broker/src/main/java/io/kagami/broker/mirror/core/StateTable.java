@@ -158,11 +158,10 @@ public final class StateTable {
         /**
          * @param leaderEpoch local leader epoch of the writer
          * @param expectedStateEpoch of what is stored, 0 when that is nothing
-         * @param codes whether every node can read an error's code and values
          * @throws FencedWrite when another write came first or the writer leads no more
          */
         public PartitionState propose(
-                StoreKey.OfState key, PartitionState next, int leaderEpoch, int expectedStateEpoch, boolean codes) {
+                StoreKey.OfState key, PartitionState next, int leaderEpoch, int expectedStateEpoch) {
             StoredState stored = stored(key);
             int storedEpoch = stored == null ? 0 : stored.state().stateEpoch();
             if (stored != null && leaderEpoch < stored.leaderEpoch()) {
@@ -176,10 +175,9 @@ public final class StateTable {
                         key + " has state epoch " + storedEpoch + ", not " + expectedStateEpoch
                                 + ": it was updated concurrently");
             }
-            // WriteMirrorStates does not carry the recovery index, and losing it would repeat a recopy.
+            // Losing the recovery index would repeat a recopy.
             long recoveryIndex = stored == null ? 0 : stored.state().recoveryIndex();
-            PartitionState accepted =
-                    StoreRecords.fit(next.recovered(recoveryIndex), Math.addExact(storedEpoch, 1), codes);
+            PartitionState accepted = StoreRecords.fit(next.recovered(recoveryIndex), Math.addExact(storedEpoch, 1));
             write(key, new StoredState(accepted, leaderEpoch));
             return accepted;
         }

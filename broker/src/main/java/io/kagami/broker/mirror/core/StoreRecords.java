@@ -106,7 +106,7 @@ public final class StoreRecords {
         return (coded ? out.strings(error.values()) : out).toBytes();
     }
 
-    /** The error of a state that has only text, as in versions 0 and 1 and in WriteMirrorStates; null for null. */
+    /** The error of a state that has only text, as in versions 0 and 1 ; null for null. */
     public static Notice uncoded(String text) {
         if (text == null) {
             return null;
@@ -148,8 +148,9 @@ public final class StoreRecords {
 
     static byte[] value(LagClock clock) {
         ByteWriter out = new ByteWriter().int16(VERSION).int64(clock.nowMs());
-        out.list(new TreeMap<>(clock.wallMs()).entrySet(), node -> out.int32(node.getKey())
-                .int64(node.getValue()));
+        out.list(
+                new TreeMap<>(clock.wallMs()).entrySet(),
+                node -> out.int32(node.getKey()).int64(node.getValue()));
         return out.int64(clock.idleAtMs()).int64(clock.offsetsAtMs()).toBytes();
     }
 
@@ -250,8 +251,8 @@ public final class StoreRecords {
     }
 
     /** The state as it is read back: long values are truncated, and without {@code codes} the error is only text. */
-    static PartitionState fit(PartitionState state, int stateEpoch, boolean codes) {
-        Notice error = codes ? state.error() : uncoded(state.errorMessage());
+    static PartitionState fit(PartitionState state, int stateEpoch) {
+        Notice error = state.error();
         return new PartitionState(
                 state.phase(),
                 stateEpoch,

@@ -10,7 +10,6 @@ import io.kagami.broker.network.rpc.NodeCalls;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.log.LogName;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.KeptRange;
 import io.kagami.mirror.ports.LocalCluster.Refused;
@@ -175,11 +174,6 @@ final class ClusterSavedRanges implements SavedRanges {
 
     private <T> CompletableFuture<T> on(int node, long timeoutMs, Function<SavedRangeCalls, CompletionStage<T>> call) {
         Brokers brokers = cluster.image().brokers();
-        if (node != cluster.nodeId() && !brokers.supports(Feature.UNDO)) {
-            return CompletableFuture.failedFuture(new Refused(
-                    Errors.UNSUPPORTED_VERSION.code(),
-                    "the salvage files of node " + node + " are available once all nodes are upgraded"));
-        }
         if (node != cluster.nodeId() && !brokers.isActive(node)) {
             return CompletableFuture.failedFuture(new Refused(
                     Errors.BROKER_NOT_AVAILABLE.code(),

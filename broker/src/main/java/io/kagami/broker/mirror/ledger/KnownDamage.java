@@ -45,7 +45,6 @@ public final class KnownDamage {
         this.clock = clock;
     }
 
-    /** Requires format 8. */
     public CompletionStage<Void> record(Repairs.Damage lost) {
         return ledger.addLoss(
                 entry(lost, null, "the stored batches were damaged and no intact copy was found; consumers skip them"),

@@ -37,7 +37,7 @@ public interface LedgerCalls {
     /** See {@link io.kagami.mirror.ports.LossLedger#defects}. */
     CompletionStage<List<LedgerEntry>> defects(List<Uuid> topicIds);
 
-    /** See {@link io.kagami.mirror.ports.LossLedger#salvages}. Requires format version 9. */
+    /** See {@link io.kagami.mirror.ports.LossLedger#salvages}. */
     CompletionStage<List<LedgerEntry>> salvages(SalvageQuery query);
 
     /** Takes the JSON of receipts by identity, and completes with the identities that already had another one. */

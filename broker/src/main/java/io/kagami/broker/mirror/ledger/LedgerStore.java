@@ -10,7 +10,6 @@ import io.kagami.broker.mirror.ledger.LedgerCalls.Page;
 import io.kagami.broker.mirror.shard.ShardContext;
 import io.kagami.broker.network.check.NodeCheck;
 import io.kagami.broker.partition.shard.ShardRouter;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.ports.LossLedger;
 import io.kagami.mirror.ports.LossLedger.FileEntry;
 import io.kagami.protocol.MirrorMessages.AcknowledgeMirrorLedgerRequest;
@@ -187,9 +186,7 @@ public final class LedgerStore implements LossLedger, AutoCloseable {
 
     @Override
     public CompletionStage<Void> addFinding(LedgerEntry finding) {
-        return cluster.image().brokers().supports(Feature.LEDGER_INDEX)
-                ? write(ledger -> ledger.addFinding(finding))
-                : CompletableFuture.completedFuture(null);
+        return write(ledger -> ledger.addFinding(finding));
     }
 
     @Override
@@ -209,9 +206,7 @@ public final class LedgerStore implements LossLedger, AutoCloseable {
 
     @Override
     public CompletionStage<List<LedgerEntry>> salvages(SalvageQuery query) {
-        return cluster.image().brokers().supports(Feature.LAST_COPY)
-                ? readIndex(ledger -> ledger.salvages(query))
-                : CompletableFuture.completedFuture(List.of());
+        return readIndex(ledger -> ledger.salvages(query));
     }
 
     @Override
@@ -289,12 +284,9 @@ public final class LedgerStore implements LossLedger, AutoCloseable {
                         Tasks.blocking("ledger-read"));
     }
 
-    /** An earlier release does not know these calls. */
     private CompletableFuture<List<LedgerEntry>> readIndex(
             Function<LedgerCalls, CompletionStage<List<LedgerEntry>>> call) {
-        return topic.partitions() > 0 && cluster.image().brokers().supports(Feature.LEDGER_INDEX)
-                ? router.call(0, call)
-                : CompletableFuture.completedFuture(List.of());
+        return topic.partitions() > 0 ? router.call(0, call) : CompletableFuture.completedFuture(List.of());
     }
 
     /** The unacknowledged findings of all topics, if this broker leads the ledger. */

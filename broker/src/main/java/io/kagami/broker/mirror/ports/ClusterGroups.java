@@ -9,7 +9,6 @@ import io.kagami.broker.mirror.shard.ShardBatcher;
 import io.kagami.broker.network.rpc.NodeCalls;
 import io.kagami.broker.partition.shard.CoordinatorTopic;
 import io.kagami.broker.partition.shard.ShardRouter;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups;
@@ -50,7 +49,6 @@ public final class ClusterGroups implements LocalGroups {
 
         CompletionStage<Set<PartitionName>> delete(int shard, String group, Map<PartitionName, Change> changes);
 
-        /** Requires format 8. */
         CompletionStage<Void> expire(int shard, String group, Map<PartitionName, Change> changes);
 
         /** Requires format 11, as does the next. */
@@ -60,7 +58,6 @@ public final class ClusterGroups implements LocalGroups {
 
         CompletionStage<Void> flush(int shard);
 
-        /** Requires format 8. */
         CompletionStage<Void> rewrite(int shard);
 
         /** Omits the shards that cannot be read. */
@@ -194,9 +191,7 @@ public final class ClusterGroups implements LocalGroups {
 
     @Override
     public CompletionStage<Void> expire(String group, Map<PartitionName, Change> changes) {
-        return cluster.image().brokers().supports(Feature.OFFSET_EXPIRY)
-                ? onShardOf(group, (calls, shard) -> calls.expire(shard, group, changes))
-                : CompletableFuture.completedFuture(null);
+        return onShardOf(group, (calls, shard) -> calls.expire(shard, group, changes));
     }
 
     @Override

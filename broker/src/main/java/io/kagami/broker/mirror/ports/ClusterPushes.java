@@ -14,7 +14,6 @@ import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.broker.partition.core.Watermarks;
 import io.kagami.log.LogView;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.ports.LocalPushes;
 import io.kagami.mirror.ports.LocalPushes.KeptPrefix;
 import io.kagami.mirror.ports.LocalPushes.StageChange;
@@ -27,7 +26,6 @@ import io.kagami.protocol.platform.Platform;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
@@ -96,9 +94,7 @@ public final class ClusterPushes implements LocalPushes, AutoCloseable {
 
     @Override
     public CompletionStage<?> remember(String mirror, int term, Uuid topicId, TargetMemory memory) {
-        return cluster.image().brokers().supports(Feature.FORMAT_8)
-                ? cluster.propose(new PushRecord.Remembered(topicId, mirror, term, memory))
-                : CompletableFuture.completedFuture(null);
+        return cluster.propose(new PushRecord.Remembered(topicId, mirror, term, memory));
     }
 
     @Override

@@ -7,7 +7,6 @@ import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.ConfigRecord.GroupConfigChanged;
 import io.kagami.broker.metadata.core.Refusal;
 import io.kagami.broker.metadata.core.StoredGroupConfigs;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroupConfigs;
 import java.util.Map;
@@ -49,11 +48,6 @@ public record GroupConfigsPort(Cluster cluster, GroupConfigs configs) implements
 
     @Override
     public CompletionStage<?> store(String mirror, String group, Map<String, String> synced) {
-        if (!cluster.image().brokers().supports(Feature.GROUP_PROTOCOLS)) {
-            return CompletableFuture.failedFuture(
-                    new Refused(Errors.UNSUPPORTED_VERSION.code(), "not all nodes are upgraded yet"));
-        }
-
         StoredGroupConfigs stored = StoredGroupConfigs.of(cluster.image(), group);
         Refusal refusal = GroupConfigs.malformed(synced);
         if (refusal == null) {

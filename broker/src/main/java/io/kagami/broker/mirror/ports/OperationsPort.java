@@ -3,7 +3,6 @@ package io.kagami.broker.mirror.ports;
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.MirrorRecord.OperationStored;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.StoredOperation;
 import io.kagami.mirror.ports.LocalOperations;
 import java.util.List;
@@ -17,11 +16,6 @@ record OperationsPort(Cluster cluster) implements LocalOperations {
 
     @Override
     public CompletionStage<Long> store(String mirror, int term, StoredOperation operation) {
-        // A node of an earlier release cannot read the record. It may be dead, so a failover must not wait for its
-        // upgrade.
-        CompletionStage<ClusterImage> stored = cluster.image().brokers().supports(Feature.OPERATIONS)
-                ? cluster.propose(new OperationStored(mirror, term, operation))
-                : cluster.barrier();
-        return stored.thenApply(ClusterImage::index);
+        return cluster.propose(new OperationStored(mirror, term, operation)).thenApply(ClusterImage::index);
     }
 }

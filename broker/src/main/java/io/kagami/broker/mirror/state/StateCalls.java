@@ -18,10 +18,8 @@ import java.util.concurrent.CompletionStage;
  * nothing.
  */
 public interface StateCalls {
-    /** @param electedEpoch the leader epoch at which the node was elected; {@link #ANY_EPOCH} leaves only the stored leader epoch as a fence */
-    record Writer(PartitionId partition, int node, int electedEpoch) {
-        static final int ANY_EPOCH = -1;
-    }
+    /** @param electedEpoch the leader epoch at which the node was elected */
+    record Writer(PartitionId partition, int node, int electedEpoch) {}
 
     /**
      * All that is stored about one partition, but for group offsets.
@@ -97,12 +95,11 @@ public interface StateCalls {
 
     CompletionStage<Void> putOffsets(int shard, int coordinator, String mirror, Map<StoreKey.OfSynced, Long> offsets);
 
-    /** Requires format 8. */
     CompletionStage<Void> removeOffsets(int shard, int coordinator, String mirror, List<StoreKey.OfSynced> keys);
 
-    /** Merges the copies of partition leaders into a shard whose log has lost records. Requires format 8. */
+    /** Merges the copies of partition leaders into a shard whose log has lost records. */
     CompletionStage<Void> restore(int shard, Map<Writer, Rows> copies);
 
-    /** Appends all that the shard has in memory again. Requires format 8. */
+    /** Appends all that the shard has in memory again. */
     CompletionStage<Void> rewrite(int shard);
 }

@@ -21,7 +21,6 @@ import io.kagami.broker.mirror.state.StateCalls.Rows;
 import io.kagami.log.disk.SpaceFloor.Writer;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Cuts;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.ports.LocalCluster.Refused;
@@ -233,8 +232,7 @@ final class StateShards implements StateCalls, AutoCloseable {
         PartitionImage partition = owner.flatMap(found -> image.partition(writer.partition()))
                 .orElseThrow(
                         () -> new Refused(Errors.UNKNOWN_TOPIC_OR_PARTITION.code(), "The partition no longer exists."));
-        if (writer.electedEpoch() != Writer.ANY_EPOCH
-                && (!partition.ledBy(writer.node()) || partition.electedEpoch() != writer.electedEpoch())) {
+        if (!partition.ledBy(writer.node()) || partition.electedEpoch() != writer.electedEpoch()) {
             throw new Refused(
                     Errors.FENCED_LEADER_EPOCH.code(), "node " + writer.node() + " no longer leads the partition");
         }
@@ -272,8 +270,7 @@ final class StateShards implements StateCalls, AutoCloseable {
                     new StoreKey.OfState(proposal.mirror(), owner.id(), owner.incarnation(), partition),
                     proposal.next(),
                     proposal.leaderEpoch(),
-                    proposal.expectedStateEpoch(),
-                    cluster.image().brokers().supports(Feature.STATUS_CODES));
+                    proposal.expectedStateEpoch());
         }
         if (change.stop() != null) {
             String source = change.stop().sourceClusterId();

@@ -29,7 +29,6 @@ import io.kagami.broker.network.rpc.NodeCalls;
 import io.kagami.broker.partition.shard.CoordinatorMemory;
 import io.kagami.broker.partition.shard.ShardRouter;
 import io.kagami.mirror.core.Cuts;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.PartitionState;
@@ -79,7 +78,7 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
     /** The copy of one partition's records, and the elected epoch in which they were read. */
     private record Claim(int electedEpoch, Rows rows) {}
 
-    /** What a node that has found a loss in a shard asks of every broker. Requires format 8. */
+    /** What a node that has found a loss in a shard asks of every broker. */
     interface CopyCalls {
         CompletionStage<Void> restore(int shard);
     }
@@ -189,11 +188,6 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
 
     public FailoverStore failovers() {
         return new StoredFailovers(cluster, local);
-    }
-
-    /** False while this broker reads its shards at startup. */
-    public boolean isLoaded() {
-        return loaded.isDone();
     }
 
     private static PartitionId idOf(MirrorPartition partition) {
@@ -368,17 +362,6 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
         return asLeader(idOf(partition), writer -> propose(writer, partition, next, expectedStateEpoch, leaderEpoch));
     }
 
-    /** For WriteMirrorStates, whose sender names its leader epoch. */
-    public CompletionStage<PartitionState> propose(
-            MirrorPartition partition, PartitionState next, int expectedStateEpoch, int leaderEpoch) {
-        return propose(
-                new Writer(idOf(partition), cluster.nodeId(), Writer.ANY_EPOCH),
-                partition,
-                next,
-                expectedStateEpoch,
-                leaderEpoch);
-    }
-
     private CompletionStage<PartitionState> propose(
             Writer writer, MirrorPartition partition, PartitionState next, int expectedStateEpoch, int leaderEpoch) {
         TopicImage image = cluster.image().topic(partition.topicId()).orElse(null);
@@ -470,7 +453,7 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
                 if (key.group() == null) {
                     writes.add(write(key.topicId(), key.partition(), Change.of(new Completeness(stored, value)))
                             .toCompletableFuture());
-                } else if (allNodesKnow(key)) {
+                } else {
                     byShard.computeIfAbsent(stored.shard(topic.partitions()), number -> new HashMap<>())
                             .put(stored, value);
                 }
@@ -488,15 +471,8 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
                 .whenComplete((done, failure) -> countCopy(mirror));
     }
 
-    private boolean allNodesKnow(Key key) {
-        return key.isInFormat7() || cluster.image().brokers().supports(Feature.FORMAT_8);
-    }
-
     @Override
     public CompletionStage<Void> remove(String mirror, List<Key> keys) {
-        if (!cluster.image().brokers().supports(Feature.FORMAT_8)) {
-            return CompletableFuture.completedFuture(null);
-        }
         Map<StoreKey.OfSynced, Long> copy = copyOf(mirror);
         List<CompletableFuture<?>> writes = new ArrayList<>();
         keys.stream()
@@ -519,7 +495,7 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
         }
         Mirroring mirroring = image.partition(partition).mirroring();
         boolean singleNode = cluster.image().brokers().singleNode();
-        if (!isLoaded()
+        if (!loaded.isDone()
                 || (mirroring.readOnly()
                         && (!singleNode
                                 || local.hasHere(new StoreKey.OfSynced(

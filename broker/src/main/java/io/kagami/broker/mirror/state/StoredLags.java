@@ -8,7 +8,6 @@ import io.kagami.broker.mirror.core.StoredKeys;
 import io.kagami.log.disk.Checkpoint;
 import io.kagami.mirror.copy.lag.core.LagClock;
 import io.kagami.mirror.copy.lag.core.LagSample;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.ports.LagStore;
 import io.kagami.mirror.ports.MirrorPartition;
 import java.util.HashMap;
@@ -38,11 +37,7 @@ record StoredLags(Cluster cluster, StateShards shards) implements LagStore {
                 samples.put(new MirrorPartition(mirror, topic, key.topicId(), key.partition()), sample);
             }
         });
-        // The present minimum ISR proves nothing, because operators lower it after a disaster.
-        boolean replicated = !image.brokers().singleNode() || image.incidents().recoveryIndex() > 0;
-        boolean provisional = image.brokers().supports(Feature.PROVISIONAL_LAG)
-                && !image.brokers().supports(Feature.FLUSHED_LAG);
-        return new Checkpoint(clock, samples, replicated && provisional);
+        return new Checkpoint(clock, samples);
     }
 
     @Override

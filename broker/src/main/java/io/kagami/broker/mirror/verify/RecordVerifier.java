@@ -195,7 +195,7 @@ public final class RecordVerifier implements AutoCloseable {
         return calls.on(broker, ReplicaLogs.class, "", FOLLOWER_TIMEOUT_MS);
     }
 
-    /** A broker of an earlier version refuses the call. Any other cause of a failure is reported by the read that follows. */
+    /** The cause of a failure is reported by the read that follows. */
     private CompletableFuture<Outcomes> outcomes(int broker, Step step) {
         boolean needed = step.compacted() || step.rebuilt() || !step.outcomes().isEmpty();
         if (!needed || (broker != cluster.nodeId() && !isActive(broker))) {

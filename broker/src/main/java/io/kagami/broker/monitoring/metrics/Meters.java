@@ -76,8 +76,6 @@ public final class Meters implements RequestObserver {
         Gauge.builder("kagami.aborted.index.entries", table, Meters::abortedCount)
                 .register(registry);
         // There is no limit. Existing alerts that divide by this gauge must stay valid and silent.
-        Gauge.builder("kagami.aborted.index.limit.entries", () -> Long.MAX_VALUE)
-                .register(registry);
         Gauge.builder("kagami.fetches.waiting", table, PartitionTable::waiting).register(registry);
         Gauge.builder("kagami.partition.loop.queue", loops, PartitionLoops::queued)
                 .register(registry);
@@ -87,12 +85,16 @@ public final class Meters implements RequestObserver {
     public void directories(LogDirectory logs) {
         for (LogDirectory.State each : logs.states()) {
             Path path = each.path();
-            Gauge.builder("kagami.log.directory.logs", logs, all -> of(all, path)
-                            .logs())
+            Gauge.builder(
+                            "kagami.log.directory.logs",
+                            logs,
+                            all -> of(all, path).logs())
                     .tag("directory", path.toString())
                     .register(registry);
-            Gauge.builder("kagami.log.directory.logs.offline", logs, all -> of(all, path)
-                            .offline())
+            Gauge.builder(
+                            "kagami.log.directory.logs.offline",
+                            logs,
+                            all -> of(all, path).offline())
                     .tag("directory", path.toString())
                     .register(registry);
             Gauge.builder(
@@ -132,10 +134,12 @@ public final class Meters implements RequestObserver {
 
     @Override
     public void answered(Api api, long nanos) {
-        requests.computeIfAbsent(api.key(), key -> Timer.builder("kagami.requests")
-                        .serviceLevelObjectives(LATENCY_BUCKETS)
-                        .tag("api", api.name())
-                        .register(registry))
+        requests.computeIfAbsent(
+                        api.key(),
+                        key -> Timer.builder("kagami.requests")
+                                .serviceLevelObjectives(LATENCY_BUCKETS)
+                                .tag("api", api.name())
+                                .register(registry))
                 .record(nanos, TimeUnit.NANOSECONDS);
     }
 
@@ -145,17 +149,21 @@ public final class Meters implements RequestObserver {
     }
 
     private Counter errorCounter(Api api, short code) {
-        return errors.computeIfAbsent(new ApiError(api.key(), code), key -> Counter.builder("kagami.request.errors")
-                .tag("api", api.name())
-                .tag("error", MirrorError.nameOf(code))
-                .register(registry));
+        return errors.computeIfAbsent(
+                new ApiError(api.key(), code),
+                key -> Counter.builder("kagami.request.errors")
+                        .tag("api", api.name())
+                        .tag("error", MirrorError.nameOf(code))
+                        .register(registry));
     }
 
     @Override
     public void failed(Api api) {
-        failures.computeIfAbsent(api.key(), key -> Counter.builder("kagami.request.failures")
-                        .tag("api", api.name())
-                        .register(registry))
+        failures.computeIfAbsent(
+                        api.key(),
+                        key -> Counter.builder("kagami.request.failures")
+                                .tag("api", api.name())
+                                .register(registry))
                 .increment();
     }
 

@@ -5,8 +5,6 @@ import io.kagami.broker.metadata.QuorumHealth;
 import io.kagami.broker.metadata.core.BrokerImage;
 import io.kagami.broker.metadata.core.Brokers;
 import io.kagami.broker.network.rpc.NodeCalls;
-import io.kagami.mirror.ports.LocalCluster.Refused;
-import io.kagami.protocol.Causes;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.raft.Quorum;
 import java.util.HashMap;
@@ -19,7 +17,6 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
-import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -102,16 +99,11 @@ public final class Reachability {
         CompletableFuture<Boolean> call = calls.get(broker);
         if (call == null || !call.getNow(true)) {
             call = echo.apply(broker)
-                    .handle((result, failure) -> failure == null || isFromEarlierRelease(failure))
+                    .handle((result, failure) -> failure == null)
                     .toCompletableFuture();
             calls.put(broker, call);
         }
         return call.getNow(false);
-    }
-
-    /** Such a broker does not know the call, but its refusal takes the same way as a result. */
-    private static boolean isFromEarlierRelease(Throwable failure) {
-        return Refused.codeOf(Causes.of(failure)) == Errors.UNSUPPORTED_VERSION.code();
     }
 
     /** What the node still waits for; empty if nothing. */

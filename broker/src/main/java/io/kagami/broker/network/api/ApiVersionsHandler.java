@@ -5,7 +5,6 @@ import io.kagami.protocol.ApiVersionsAnswer;
 import io.kagami.protocol.Request;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -15,11 +14,8 @@ public final class ApiVersionsHandler implements Handler {
 
     private final Supplier<String> clusterId;
     private final int nodeId;
-    private final BooleanSupplier upgraded;
 
-    /** @param upgraded whether all nodes have format version 8 */
-    public ApiVersionsHandler(Supplier<String> clusterId, int nodeId, BooleanSupplier upgraded) {
-        this.upgraded = upgraded;
+    public ApiVersionsHandler(Supplier<String> clusterId, int nodeId) {
         this.clusterId = clusterId;
         this.nodeId = nodeId;
     }
@@ -28,6 +24,6 @@ public final class ApiVersionsHandler implements Handler {
     public CompletionStage<ApiMessage> handle(Request request, Session session) {
         ApiVersionsRequestData body = (ApiVersionsRequestData) request.body();
         return CompletableFuture.completedFuture(
-                ApiVersionsAnswer.build(request.version(), body, clusterId.get(), nodeId, upgraded.getAsBoolean()));
+                ApiVersionsAnswer.build(request.version(), body, clusterId.get(), nodeId));
     }
 }

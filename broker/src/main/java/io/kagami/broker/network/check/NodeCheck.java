@@ -85,15 +85,15 @@ public final class NodeCheck {
     public CompletionStage<List<Response>> collectWithControllers() {
         Set<Integer> down = QuorumHealth.of(cluster).down();
         List<CompletableFuture<Response>> requests = cluster.image().brokers().nodes().stream()
-                .filter(node -> !node.registration().broker()
-                        && node.registration().reportsVersion()
-                        && !down.contains(node.id()))
+                .filter(node -> !node.registration().broker() && !down.contains(node.id()))
                 .flatMap(node -> cluster.quorum().addressOf(node.id()).stream()
                         .map(address -> requestController(node.id(), address)))
                 .toList();
         return collect()
-                .thenCombine(Tasks.all(requests), (brokers, others) -> Stream.concat(brokers.stream(), others.stream())
-                        .toList());
+                .thenCombine(
+                        Tasks.all(requests),
+                        (brokers, others) ->
+                                Stream.concat(brokers.stream(), others.stream()).toList());
     }
 
     /** The findings about certificates on all nodes, or only on this one if it is not a broker. */
@@ -155,7 +155,6 @@ public final class NodeCheck {
                 .toCompletableFuture();
     }
 
-    /** Also for a node of an earlier release, which refuses the call. */
     static Report unchecked(Throwable failure) {
         if (Causes.find(failure, CertificateException.class).isPresent()) {
             Notice rejected = StatusCode.CERTIFICATE_REJECTED.of(Texts.reason(Causes.of(failure)));

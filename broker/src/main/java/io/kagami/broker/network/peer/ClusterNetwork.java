@@ -20,7 +20,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
-import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
@@ -142,10 +141,9 @@ public final class ClusterNetwork implements AutoCloseable {
      * Adds DescribeQuorum, DescribeCluster, AddRaftVoter, RemoveRaftVoter, StartScrub, DescribeScrub and DescribeNodeVersions to the controller listener. Call it when the ACLs are loaded.
      *
      * @param handler authorizes and handles those requests
-     * @param upgraded whether all nodes have format 8, which decides the features in ApiVersions
      */
-    public void serve(BiFunction<Request, Session, CompletionStage<ApiMessage>> handler, BooleanSupplier upgraded) {
-        apis.serve(handler, upgraded);
+    public void serve(BiFunction<Request, Session, CompletionStage<ApiMessage>> handler) {
+        apis.serve(handler);
     }
 
     /** Sends one of the requests of {@link #serve} to a controller listener. This also reaches a node that is not a broker. */

@@ -22,7 +22,6 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
@@ -49,7 +48,6 @@ final class ControllerApis {
     private final NettyControllerChannel channel;
     private final AtomicReference<BiFunction<Request, Session, CompletionStage<ApiMessage>>> admin =
             new AtomicReference<>();
-    private volatile BooleanSupplier upgraded = () -> false;
 
     ControllerApis(PeerSettings settings, Supplier<String> clusterId, NettyControllerChannel channel) {
         this.settings = settings;
@@ -57,8 +55,7 @@ final class ControllerApis {
         this.channel = channel;
     }
 
-    void serve(BiFunction<Request, Session, CompletionStage<ApiMessage>> handler, BooleanSupplier upgraded) {
-        this.upgraded = upgraded;
+    void serve(BiFunction<Request, Session, CompletionStage<ApiMessage>> handler) {
         admin.set(handler);
     }
 
@@ -73,8 +70,8 @@ final class ControllerApis {
                     .thenApply(response -> PrivateMessages.response(PrivateApi.POLL_NODE_MESSAGES, response));
         }
         if (request.body() instanceof ApiVersionsRequestData body) {
-            ApiVersionsResponseData versions = ApiVersionsAnswer.build(
-                    request.version(), body, clusterId.get(), settings.nodeId(), upgraded.getAsBoolean());
+            ApiVersionsResponseData versions =
+                    ApiVersionsAnswer.build(request.version(), body, clusterId.get(), settings.nodeId());
             versions.apiKeys().removeIf(api -> !isServed(api.apiKey()));
             return completedFuture(versions);
         }

@@ -20,7 +20,6 @@ import io.kagami.broker.metadata.core.ReplicationChange.ReplicasFailed;
 import io.kagami.broker.metadata.core.ReplicationChange.TruncationPoint;
 import io.kagami.broker.metadata.core.ReplicationChange.TruncationsApplied;
 import io.kagami.log.LogView;
-import io.kagami.mirror.core.Feature;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumMap;
@@ -126,10 +125,7 @@ public final class BrokerReports {
             } else if (replica.end() != null
                     && partition.comparesLogOf(self.id(), image.brokers())
                     && !partition.logEnds().containsKey(self.id())) {
-                LogEnd end = image.brokers().supports(Feature.REPLICA_LOSS)
-                        ? replica.end()
-                        : new LogEnd(replica.end().epoch(), replica.end().offset());
-                ends.add(new LogEndReport(replica.id(), partition.leaderEpoch(), end));
+                ends.add(new LogEndReport(replica.id(), partition.leaderEpoch(), replica.end()));
             }
         }
         if (!failures.isEmpty()) {

@@ -5,7 +5,6 @@ import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.PartitionImage;
 import io.kagami.broker.metadata.core.ReplicationChange.IsrChange;
-import io.kagami.mirror.core.Feature;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -105,10 +104,9 @@ public record FullDisks(List<Disk> disks) {
             Brokers brokers, PartitionId id, PartitionImage partition, int minIsr, List<Integer> behind) {
         int leader = partition.leader();
         Set<Integer> successors = filter(partition.isr(), replica -> !isFull(replica, id) && !behind.contains(replica));
-        Set<Integer> members =
-                brokers.supports(Feature.REPLICA_LOSS) && any(leader, id, Disk::lasting) && successors.size() >= minIsr
-                        ? successors
-                        : filter(partition.isr(), replica -> !isExhausted(replica, id) || !behind.contains(replica));
+        Set<Integer> members = any(leader, id, Disk::lasting) && successors.size() >= minIsr
+                ? successors
+                : filter(partition.isr(), replica -> !isExhausted(replica, id) || !behind.contains(replica));
         if (members.size() < minIsr || members.size() == partition.isr().size()) {
             return Optional.empty();
         }

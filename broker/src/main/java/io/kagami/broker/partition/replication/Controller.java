@@ -4,12 +4,12 @@ import io.kagami.broker.config.ClusterConfig;
 import io.kagami.broker.metadata.RaftCluster;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.OwnTopics;
+import io.kagami.broker.metadata.core.Registration;
 import io.kagami.broker.metadata.core.ReplicationChange;
 import io.kagami.broker.metadata.core.ReplicationChange.BrokerFenced;
 import io.kagami.broker.partition.core.Balancing;
 import io.kagami.broker.partition.core.BrokerSessions;
 import io.kagami.broker.partition.core.ReturnedBrokers;
-import io.kagami.mirror.core.Feature;
 import io.kagami.protocol.Causes;
 import io.kagami.raft.Quorum;
 import java.util.concurrent.CompletableFuture;
@@ -76,6 +76,10 @@ final class Controller {
             LOG.warn("Fencing node {}: no heartbeat for {} ms", fenced.broker(), config.sessionTimeoutMs());
             propose(fenced);
         }
+        if (!image.brokers().tooOldFor(Registration.VERSION).isEmpty()) {
+            // This node is still waiting to start, and only has to find out which of the old nodes have stopped.
+            return;
+        }
         long rebalanceMs = rebalanceContinues.getNow(false) ? REBALANCE_BATCH_MS : config.leaderRebalanceIntervalMs();
         returned.observe(image.brokers(), nowMs);
         if (rebalanceMs > 0 && nowMs - rebalancedMs >= rebalanceMs && !returned.postpones(rebalanceMs, nowMs)) {
@@ -92,11 +96,9 @@ final class Controller {
                     .ifPresent(this::propose);
             Balancing.growReplicas(image, Topic.TRANSACTION_STATE_TOPIC_NAME, config.transactionsReplicationFactor())
                     .ifPresent(this::propose);
-            if (image.brokers().supports(Feature.REPLICATED_MIRRORS)) {
-                Stream.of(OwnTopics.MIRROR_STATE, OwnTopics.MIRROR_LEDGER)
-                        .forEach(name -> Balancing.growReplicas(image, name, config.mirrorStateReplicationFactor())
-                                .ifPresent(this::propose));
-            }
+            Stream.of(OwnTopics.MIRROR_STATE, OwnTopics.MIRROR_LEDGER)
+                    .forEach(name -> Balancing.growReplicas(image, name, config.mirrorStateReplicationFactor())
+                            .ifPresent(this::propose));
         }
     }
 

@@ -14,7 +14,6 @@ import io.kagami.log.LogName;
 import io.kagami.log.PartitionLog;
 import io.kagami.log.disk.FileCheck;
 import io.kagami.log.disk.FileReason;
-import io.kagami.mirror.core.Feature;
 import io.kagami.protocol.platform.Platform;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -98,10 +97,9 @@ final class DirectoryAudit {
         return missing;
     }
 
-    /** Whether a directory has come online, or the cluster was upgraded, since the last stamp. */
+    /** Whether a directory has come online since the last stamp. */
     boolean stampDue() {
-        return images.get().brokers().supports(Feature.REPLICA_LOSS)
-                && !stamped.containsAll(logs.byDirectory().keySet());
+        return !stamped.containsAll(logs.byDirectory().keySet());
     }
 
     /** Returns the directories whose logs may be used. */
@@ -123,7 +121,7 @@ final class DirectoryAudit {
         }
         BrokerReports.losses(image, self, brokerEpoch, lost).forEach(commit);
         accepted.putAll(found);
-        if (image.brokers().supports(Feature.REPLICA_LOSS) && (restamp || changed || stampDue())) {
+        if (restamp || changed || stampDue()) {
             stamp(found, complete && found.size() == open.size() ? Map.of() : broker.stamps(), image.index());
             stamped = Set.copyOf(open.keySet());
         }

@@ -14,7 +14,6 @@ import io.kagami.broker.security.audit.SecurityWriter;
 import io.kagami.broker.security.core.ImportOwners;
 import io.kagami.broker.security.core.ImportPlan;
 import io.kagami.broker.security.core.ImportWarnings;
-import io.kagami.mirror.core.Feature;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.ImportUsersRequest;
 import io.kagami.protocol.MirrorMessages.ImportUsersResponse;
@@ -69,8 +68,9 @@ public final class ImportHandler implements Handler {
         this.config = config;
         this.clock = clock;
         this.reserved = new HashSet<>(givenUsers);
-        config.authorizer().ifPresent(rules -> rules.superUsers()
-                .forEach(principal -> reserved.add(principal.substring(principal.indexOf(':') + 1))));
+        config.authorizer()
+                .ifPresent(rules -> rules.superUsers()
+                        .forEach(principal -> reserved.add(principal.substring(principal.indexOf(':') + 1))));
         Stream.concat(config.listeners().stream(), config.controller().stream())
                 .flatMap(listener -> listener.mechanisms().stream().map(listener::sasl))
                 .forEach(sasl -> ScramCredentials.userIn(sasl.getOrDefault("sasl.jaas.config", ""))
@@ -86,6 +86,7 @@ public final class ImportHandler implements Handler {
                     return new ImportUsersResponse(
                             refusal.errorCode(),
                             refusal.message() + " The import may be partly applied; it is safe to repeat.",
+                            List.of(),
                             List.of());
                 })
                 .thenCompose(response -> audit(body, response, session)
@@ -112,11 +113,6 @@ public final class ImportHandler implements Handler {
 
     private CompletionStage<ImportUsersResponse> run(
             ImportUsersRequest request, ClusterImage current, AuditLog.Actor actor) {
-        if (!current.brokers().supports(Feature.USER_IMPORT)) {
-            return refuse(
-                    Errors.UNSUPPORTED_VERSION,
-                    "An import needs this release on every node. Finish the upgrade first.");
-        }
         Optional<String> problem = request.input().problem();
         if (problem.isPresent()) {
             return refuse(Errors.INVALID_REQUEST, problem.get());
@@ -164,6 +160,6 @@ public final class ImportHandler implements Handler {
 
     private static CompletionStage<ImportUsersResponse> refuse(Errors error, String message) {
         return CompletableFuture.completedFuture(
-                new ImportUsersResponse(error.code(), message + " Nothing was changed.", List.of()));
+                new ImportUsersResponse(error.code(), message + " Nothing was changed.", List.of(), List.of()));
     }
 }

@@ -99,8 +99,10 @@ public final class DiskLoop implements AutoCloseable {
         CompletableFuture.runAsync(this::tick, thread).join();
         thread.scheduleWithFixedDelay(this::tick, TICK_MS, TICK_MS, TimeUnit.MILLISECONDS);
         spaces.forEach((path, space) -> {
-            Gauge.builder("kagami.log.directory.floor", space, each -> each.usage()
-                            .floorBytes())
+            Gauge.builder(
+                            "kagami.log.directory.floor",
+                            space,
+                            each -> each.usage().floorBytes())
                     .baseUnit("bytes")
                     .tag("directory", path.toString())
                     .register(registry);
@@ -202,7 +204,7 @@ public final class DiskLoop implements AutoCloseable {
                 .collect(Collectors.toSet());
     }
 
-    /** A report that is lost is repeated or expires. A node of an older release refuses it. */
+    /** A report that is lost is repeated or expires. */
     private void send(BrokerImage broker, List<FullDisks.Disk> full) {
         if (broker.id() != cluster.nodeId() && !broker.fenced()) {
             calls.on(broker.id(), DiskReports.class, "", REPORT_EXPIRY_MS)

@@ -11,7 +11,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
-import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -34,24 +33,16 @@ public final class HangReports {
 
     private final int nodeId;
     private final Supplier<Quorum> quorum;
-    private final BooleanSupplier understood;
     private final BiConsumer<String, byte[]> sender;
     private final LongSupplier nowMs;
     private final Map<Key, Received> received = new HashMap<>();
 
     /**
-     * @param understood whether every node runs a release that can read a report
      * @param sender sends a message to a controller address
      */
-    public HangReports(
-            int nodeId,
-            Supplier<Quorum> quorum,
-            BooleanSupplier understood,
-            BiConsumer<String, byte[]> sender,
-            LongSupplier nowMs) {
+    public HangReports(int nodeId, Supplier<Quorum> quorum, BiConsumer<String, byte[]> sender, LongSupplier nowMs) {
         this.nodeId = nodeId;
         this.quorum = quorum;
-        this.understood = understood;
         this.sender = sender;
         this.nowMs = nowMs;
     }
@@ -59,7 +50,7 @@ public final class HangReports {
     /** Called well within the expiry time. */
     void send(List<DiskHang> own) {
         List<DiskHang> all = Stream.concat(own.stream(), ofOthers().stream()).toList();
-        if (all.isEmpty() || !understood.getAsBoolean()) {
+        if (all.isEmpty()) {
             return;
         }
         Quorum known = quorum.get();

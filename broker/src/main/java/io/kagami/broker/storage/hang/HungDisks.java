@@ -3,7 +3,6 @@ package io.kagami.broker.storage.hang;
 import io.kagami.broker.metadata.RaftCluster;
 import io.kagami.broker.network.peer.ControllerChannel;
 import io.kagami.broker.network.peer.ControllerChannel.Kind;
-import io.kagami.mirror.core.Feature;
 import io.kagami.protocol.platform.Platform;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -19,7 +18,6 @@ public interface HungDisks {
         HangReports reports = new HangReports(
                 cluster.nodeId(),
                 cluster::quorum,
-                () -> cluster.applied().brokers().supports(Feature.REPLICA_LOSS),
                 (address, message) -> channel.send(address, Kind.HUNG_DISKS, message),
                 () -> TimeUnit.NANOSECONDS.toMillis(Platform.nanoTime()));
         channel.receive(Kind.HUNG_DISKS, reports::receive);

@@ -61,10 +61,6 @@ public final class ClusterScrub {
     }
 
     private CompletionStage<NodeScrub> sendTo(PrivateApi api, BrokerImage node, long bytesPerSecond, long timeoutMs) {
-        if (!node.registration().scrubs()) {
-            return CompletableFuture.completedFuture(
-                    absent(node.id(), State.UNSUPPORTED, StatusCode.SCRUB_UNSUPPORTED.of()));
-        }
         if (!node.registration().broker() && node.id() != cluster.nodeId()) {
             return sendToController(api, node.id(), bytesPerSecond, timeoutMs);
         }
@@ -101,10 +97,11 @@ public final class ClusterScrub {
         List<BrokerImage> nodes = cluster.image().brokers().nodes().stream()
                 .filter(node -> !node.registration().broker())
                 .toList();
-        return send(PrivateApi.DESCRIBE_SCRUB, nodes, 0, REPORT_TIMEOUT_MS).thenApply(all -> all.stream()
-                .filter(node -> node.running() || node.state() == State.IDLE)
-                .flatMap(node -> node.findings().stream())
-                .toList());
+        return send(PrivateApi.DESCRIBE_SCRUB, nodes, 0, REPORT_TIMEOUT_MS)
+                .thenApply(all -> all.stream()
+                        .filter(node -> node.running() || node.state() == State.IDLE)
+                        .flatMap(node -> node.findings().stream())
+                        .toList());
     }
 
     /** Verifies the internal topics on all active brokers. */

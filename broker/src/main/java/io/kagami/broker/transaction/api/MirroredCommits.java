@@ -10,7 +10,6 @@ import io.kagami.log.core.LastTransaction;
 import io.kagami.log.core.LastTransaction.Result;
 import io.kagami.log.core.ProducerTable;
 import io.kagami.mirror.MirrorSpec;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.SourceCommit;
 import io.kagami.protocol.platform.Tasks;
 import java.time.InstantSource;
@@ -42,7 +41,7 @@ public final class MirroredCommits {
         NONE,
         /** A source that has failed over shows nothing, but it may have had the transaction. No leader reports this. */
         MAYBE_LOST,
-        /** It was drained, but the producer can have begun another transaction in this epoch on the source since. Reported from format 10. */
+        /** It was drained, but the producer can have begun another transaction in this epoch on the source since. */
         COMMITTED_AT_DRAIN,
         COMMITTED,
         /** The source has committed it, but a lagging partition can lack its records. */
@@ -57,7 +56,7 @@ public final class MirroredCommits {
         NOT_COMMITTED
     }
 
-    /** What a coordinator asks of partition leaders. Requires format 8. */
+    /** What a coordinator asks of partition leaders. */
     public interface MirroredCommitCalls {
         CompletionStage<Evidence> examine(long producerId, int epoch, Map<String, List<Integer>> topics);
     }
@@ -90,9 +89,6 @@ public final class MirroredCommits {
     /** The error for the EndTxn response. An aborted transaction does not get INVALID_TXN_STATE, after which Flink would continue without its records. */
     CompletionStage<Errors> confirm(String transactionalId, long producerId, short epoch) {
         ClusterImage image = partitions.image();
-        if (!image.brokers().supports(Feature.REPEATED_COMMITS)) {
-            return CompletableFuture.completedFuture(Errors.INVALID_PRODUCER_ID_MAPPING);
-        }
         List<CompletableFuture<Evidence>> bySource = image.topics().values().stream()
                 .collect(Collectors.groupingBy(topic -> sourceOf(image, topic), TreeMap::new, Collectors.toList()))
                 .values()
@@ -267,9 +263,7 @@ public final class MirroredCommits {
         TopicImage topic = image.topics().get(partition.topic());
         boolean bumped = last.result() == Result.COMMITTED_WITH_BUMP;
         if (topic != null && topic.role().wasDrained()) {
-            return bumped || !image.brokers().supports(Feature.COMMIT_CHECK)
-                    ? Evidence.COMMITTED
-                    : Evidence.COMMITTED_AT_DRAIN;
+            return bumped ? Evidence.COMMITTED : Evidence.COMMITTED_AT_DRAIN;
         }
         return bumped ? Evidence.COMMITTED_BEFORE_FAILOVER : Evidence.UNPROVEN;
     }

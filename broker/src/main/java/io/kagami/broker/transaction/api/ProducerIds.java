@@ -4,7 +4,6 @@ import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.ClusterRecord.ProducerIdsRaised;
 import io.kagami.log.core.ProducerIdRange;
-import io.kagami.mirror.core.Feature;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -58,12 +57,8 @@ public final class ProducerIds {
         return next < end && next >= firstId();
     }
 
-    /** A node of an earlier release would report forwarded producers with higher IDs as direct writers. */
     private long firstId() {
-        ClusterImage image = cluster.image();
-        return image.brokers().supports(Feature.FORMAT_8)
-                ? ProducerIdRange.of(image.clusterId()).first()
-                : 0;
+        return ProducerIdRange.of(cluster.image().clusterId()).first();
     }
 
     private void ask() {

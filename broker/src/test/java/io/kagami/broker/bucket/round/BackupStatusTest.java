@@ -7,18 +7,13 @@ import io.kagami.broker.config.BucketConfig;
 import io.kagami.broker.metadata.core.BucketRecord;
 import io.kagami.broker.metadata.core.BucketState;
 import io.kagami.broker.metadata.core.ClusterImage;
-import io.kagami.broker.metadata.core.ClusterState;
 import io.kagami.broker.metadata.core.ConfigRecord;
 import io.kagami.broker.metadata.core.Freeze;
-import io.kagami.broker.metadata.core.Registration;
-import io.kagami.broker.metadata.core.ReplicationChange;
 import io.kagami.broker.metadata.core.TestCluster;
-import io.kagami.mirror.core.Feature;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 
 class BackupStatusTest {
@@ -51,17 +46,6 @@ class BackupStatusTest {
     void aPartialPointDoesNotCount() {
         end(BucketState.Outcome.PARTIAL, 1);
         assertThat(findings(cluster.state(), 1, 0)).containsExactly("ERROR BACKUP_ABSENT");
-    }
-
-    @Test
-    void anUnfinishedUpgradeIsNamed() {
-        Registration old = new Registration(
-                1, Uuid.ONE_UUID, true, Map.of(), null, 1, false, Feature.BUCKET.metadataVersion() - 1);
-        ClusterState state = ClusterState.EMPTY
-                .apply(1, new ReplicationChange.BrokerRegistered(old, -1))
-                .state();
-
-        assertThat(findings(state, 1, 0)).containsExactly("ERROR BACKUP_ABSENT", "WARNING BACKUP_AWAITS_UPGRADE");
     }
 
     @Test

@@ -306,13 +306,6 @@ class StreamsGroupsTest {
     }
 
     @Test
-    void nothingIsWrittenBeforeAllNodesAreUpgraded() {
-        ShardDriver old = new ShardDriver();
-        assertThat(send(old, join("a", STATELESS)).response().errorCode()).isEqualTo(Errors.UNSUPPORTED_VERSION.code());
-        assertThat(old.log).isEmpty();
-    }
-
-    @Test
     void invalidAndOversizedTopologiesAreRefusedEvenIfTheirTopicsAreMissing() {
         Subtopology loop =
                 reading("1").setRepartitionSourceTopics(changelog("r")).setRepartitionSinkTopics(List.of("r"));

@@ -73,10 +73,6 @@ class MetadataVersionTest {
         return refusal.map(found -> Errors.forCode(found.errorCode())).orElse(Errors.NONE);
     }
 
-    private short snapshotVersion() {
-        return ByteBuffer.wrap(ClusterSnapshot.encode(cluster.state())).getShort();
-    }
-
     @ParameterizedTest
     @CsvSource({"2, NONE", "3, NONE", "2 2, UNSUPPORTED_VERSION", "2 3 3, UNSUPPORTED_VERSION", "3 3 3, NONE"})
     void mirrorsNeedOneNodeOrVersion3Everywhere(String versions, Errors expected) {
@@ -97,9 +93,7 @@ class MetadataVersionTest {
         registerAll("2 2 2");
         registerAll("3 3");
         assertThat(register(1, 2)).isEmpty();
-        assertThat(snapshotVersion()).isEqualTo((short) 8);
         registerAll("3 3 3");
-        assertThat(snapshotVersion()).isEqualTo((short) 9);
         assertThat(cluster.apply(MIRROR)).isEmpty();
         assertThat(error(register(1, 2))).isEqualTo(Errors.UNSUPPORTED_VERSION);
         assertThat(error(register(4, 2))).isEqualTo(Errors.UNSUPPORTED_VERSION);
@@ -264,14 +258,13 @@ class MetadataVersionTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"4 4, 2, 9", "4 5, 2, 9", "5 5, 1, 10"})
-    void internalTopicsFollowTheMinimumIsrFromVersion5(String versions, int minIsr, short snapshot) {
+    @CsvSource({"4 4, 2", "4 5, 2", "5 5, 1"})
+    void internalTopicsFollowTheMinimumIsrFromVersion5(String versions, int minIsr) {
         registerAll(versions);
         cluster.apply(new TopicCreated(
                 OwnTopics.MIRROR_STATE, TOPIC, List.of(0), Map.of(), null, Uuid.ZERO_UUID, List.of(List.of(1, 2))));
         TopicImage topic = cluster.state().topics().get(OwnTopics.MIRROR_STATE);
         assertThat(cluster.state().policy(topic).minIsr(cluster.partition())).isEqualTo(minIsr);
-        assertThat(snapshotVersion()).isEqualTo(snapshot);
     }
 
     /** Replica 1 ends with a record of epoch 2 that was never committed, replica 2 has lost its log, and replica 3 has crashed. */

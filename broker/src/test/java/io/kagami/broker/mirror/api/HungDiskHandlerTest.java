@@ -64,7 +64,7 @@ class HungDiskHandlerTest {
     }
 
     private List<MirrorFinding> check() {
-        Body ready = new CheckClusterMirrorResponse((short) 0, null, 1, 1, 0, List.of(), null);
+        Body ready = new CheckClusterMirrorResponse((short) 0, null, 1, 1, 0, List.of(), null, null, null, null, null);
         return ((CheckClusterMirrorResponse) call(PrivateApi.CHECK_CLUSTER_MIRROR, topics(), ready)).findings();
     }
 

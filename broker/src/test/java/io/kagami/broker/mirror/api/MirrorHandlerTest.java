@@ -16,10 +16,8 @@ import io.kagami.broker.network.api.Admissions;
 import io.kagami.broker.network.api.Repeats;
 import io.kagami.mirror.MirrorEngine;
 import io.kagami.mirror.MirrorSpec;
-import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.core.Cuts;
 import io.kagami.mirror.core.Desired;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.OperationRequest;
@@ -104,21 +102,14 @@ class MirrorHandlerTest {
         @Override
         public CompletionStage<MirrorResponse> run(String mirror, OperationRequest request) {
             operations.add(request);
-            return start(mirror, request.selection().topics(), List.of(), Set.of())
+            return succeed(request.selection().topics())
                     .thenApply(topics -> new MirrorResponse((short) 0, null, topics, List.of()));
-        }
-
-        @Override
-        public void check(String mirror, Map<String, String> configs) {
-            MirrorConfig.parse(configs);
         }
 
         @Override
         public void apply(Collection<MirrorSpec> mirrors) {}
 
-        @Override
-        public CompletionStage<List<TopicResult>> start(
-                String mirror, List<String> topics, List<String> exclude, Set<Permit> permits) {
+        private CompletionStage<List<TopicResult>> succeed(List<String> topics) {
             return CompletableFuture.completedFuture(topics.stream()
                     .map(t -> new TopicResult(t, (short) 0, null))
                     .toList());
@@ -135,15 +126,9 @@ class MirrorHandlerTest {
         }
 
         @Override
-        public CompletionStage<List<TopicResult>> stop(
-                String mirror, List<String> topics, List<String> exclude, Set<Permit> permits) {
-            return start(mirror, topics, exclude, permits);
-        }
-
-        @Override
         public CompletionStage<List<TopicResult>> recover(
                 String mirror, List<String> topics, List<String> exclude, Set<Permit> permits, List<String> keptIds) {
-            return start(mirror, topics, exclude, permits);
+            return succeed(topics);
         }
 
         @Override
@@ -174,7 +159,7 @@ class MirrorHandlerTest {
                 cluster,
                 unwatched -> unwatched,
                 "TEST",
-                new CommandTable.Handlers(handler, null, null, null, null, null, null, null, null),
+                new CommandTable.Handlers(handler, null, null, null, null, null, null, null),
                 null);
     }
 
@@ -192,10 +177,9 @@ class MirrorHandlerTest {
                 .body();
     }
 
-    private void register(Feature feature) {
+    private void register(int version) {
         cluster.propose(new ReplicationChange.BrokerRegistered(
-                        new Registration(1, new Uuid(1, 1), true, Map.of(), null, 1, false, feature.metadataVersion()),
-                        -1))
+                        new Registration(1, new Uuid(1, 1), true, Map.of(), null, 1, false, version), -1))
                 .toCompletableFuture()
                 .join();
     }
@@ -353,7 +337,6 @@ class MirrorHandlerTest {
     @Test
     void anAcceptNeedsTheRightToDeleteEachSelectedTopic() {
         Access onlyOrders = granting("orders", AclOperation.DELETE);
-        register(Feature.KEPT_RECORDS);
         KeptHandler handler = new KeptHandler(cluster, engine, engine);
         MirrorTopicsRequest all = new MirrorTopicsRequest("m", List.of("all"), List.of("views"), List.of());
         Function<String, Short> refusal = id -> catchThrowableOfType(
@@ -380,7 +363,6 @@ class MirrorHandlerTest {
         cluster.createTopic("t", id, List.of(0), Map.of(), "m", id, Placement.automatic(1))
                 .toCompletableFuture()
                 .join();
-        register(Feature.UNDO);
         MirrorHandler mirrors =
                 new MirrorHandler(cluster, engine, engine, Admissions.in(directory), TopicConfigs::defaultValue);
         PushHandler pushes = new PushHandler(cluster, engine, Admissions.in(directory));
@@ -432,9 +414,9 @@ class MirrorHandlerTest {
                         new SourceConfig(Map.of("security.protocol", "SSL", "bootstrap.servers", "127.0.0.1:2")));
         AclOperation[] all = {AclOperation.READ, AclOperation.ALTER, AclOperation.DELETE, AclOperation.ALTER_CONFIGS};
 
-        register(Feature.UNDO);
+        register(Registration.VERSION - 1);
         assertThat(undoError(undo, all)).isEqualTo(Errors.UNSUPPORTED_VERSION.code());
-        register(Feature.FORMAT_11);
+        register(Registration.VERSION);
         assertThat(undoError(undo, AclOperation.READ, AclOperation.ALTER, AclOperation.DELETE))
                 .isEqualTo(Errors.CLUSTER_AUTHORIZATION_FAILED.code());
         assertThat(engine.operations).isEmpty();

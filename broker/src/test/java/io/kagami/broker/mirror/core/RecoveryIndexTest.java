@@ -27,7 +27,7 @@ class RecoveryIndexTest {
         int stateEpoch = 0;
         for (PartitionState next : List.of(MIRRORING.recovered(42), MIRRORING)) {
             StateTable.Batch batch = table.begin();
-            stateEpoch = batch.propose(key, next, 3, stateEpoch, true).stateEpoch();
+            stateEpoch = batch.propose(key, next, 3, stateEpoch).stateEpoch();
             batch.apply();
             assertThat(table.states().get(key).state().recoveryIndex()).isEqualTo(42);
         }

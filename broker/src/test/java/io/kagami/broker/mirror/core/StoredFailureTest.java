@@ -21,12 +21,12 @@ class StoredFailureTest {
     private static final Notice CONFLICT = StatusCode.LOCAL_RECORDS.of(2, 3, 5);
 
     /** The record's value. The writer must get the state that a later leader reads. */
-    private static byte[] write(Notice error, boolean codes) {
+    private static byte[] write(Notice error) {
         StateTable.Batch batch = new StateTable(
                         new HashMap<>(), new HashMap<>(), new HashMap<>(), new HashMap<>(), new HashMap<>())
                 .begin();
         PartitionState failed = new PartitionState(Phase.FAILED, 0, Origin.FAILURE, 1, error);
-        PartitionState accepted = batch.propose(new StoreKey.OfState("m", Uuid.ONE_UUID, 1, 0), failed, 3, 0, codes);
+        PartitionState accepted = batch.propose(new StoreKey.OfState("m", Uuid.ONE_UUID, 1, 0), failed, 3, 0);
         byte[] value = batch.rows().get(0).value();
         assertThat(read(value)).isEqualTo(accepted);
         return value;
@@ -46,17 +46,10 @@ class StoredFailureTest {
 
     @Test
     void theCodeAndValuesAreStoredAlsoIfTheCodeIsUnknown() {
-        assertThat(read(write(CONFLICT, true)).error()).isEqualTo(CONFLICT);
-        assertThat(HexFormat.of().formatHex(write(new Notice("LATER", Map.of("a", "b")), true)))
+        assertThat(read(write(CONFLICT)).error()).isEqualTo(CONFLICT);
+        assertThat(HexFormat.of().formatHex(write(new Notice("LATER", Map.of("a", "b")))))
                 .isEqualTo("0002" + "08" + "00000003" + "00000001" + hex("LATER") + "0001" + "08" + "0000000000000000"
                         + "00000001" + hex("a") + hex("b"));
-    }
-
-    @Test
-    void aClusterWithAnOlderNodeStoresTheReleasedFormat() {
-        assertThat(write(CONFLICT, false)).isEqualTo(version0(CONFLICT.text()));
-        assertThat(write(StatusCode.RECOPYING.of(), false))
-                .isEqualTo(version0("the partition is being recopied at an operator's request"));
     }
 
     @Test
@@ -84,7 +77,6 @@ class StoredFailureTest {
     void longValuesAreTruncated() {
         Notice error = StatusCode.TRUNCATION_FAILED.of("x".repeat(5_000));
 
-        assertThat(read(write(error, true)).error().values().get("reason")).hasSize(4_000);
-        assertThat(read(write(error, false)).errorMessage()).hasSize(4_000);
+        assertThat(read(write(error)).error().values().get("reason")).hasSize(4_000);
     }
 }

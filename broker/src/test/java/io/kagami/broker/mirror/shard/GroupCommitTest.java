@@ -60,7 +60,7 @@ class GroupCommitTest {
 
         CompletableFuture<PartitionState> propose(StoreKey.OfState key, Phase phase, int leaderEpoch, int expected) {
             return commits.submit(writes -> writes.batch()
-                            .propose(key, new PartitionState(phase, 0, null, 0, null), leaderEpoch, expected, true))
+                            .propose(key, new PartitionState(phase, 0, null, 0, null), leaderEpoch, expected))
                     .toCompletableFuture();
         }
     }
@@ -121,7 +121,7 @@ class GroupCommitTest {
                 new PartitionState(Phase.FAILED, 0, null, -1, StatusCode.UNCLASSIFIED.of("x".repeat(3000)));
         for (int i = 0; i < 1000; i++) {
             StoreKey.OfState key = key(i);
-            store.commits.submit(writes -> writes.batch().propose(key, failed, 1, 0, true));
+            store.commits.submit(writes -> writes.batch().propose(key, failed, 1, 0));
         }
         log.runAll();
 

@@ -102,14 +102,6 @@ class ReachabilityTest {
     }
 
     @Test
-    void theRefusalOfAnEarlierReleaseIsAResponse() {
-        waits();
-        respond(2);
-        calls.get(3).completeExceptionally(new Refused(Errors.UNSUPPORTED_VERSION.code(), ""));
-        assertThat(waits()).isFalse();
-    }
-
-    @Test
     void aDeadNodeIsAwaitedOnlyUntilItIsFenced() {
         silentVoters.add(3);
         waits();

@@ -48,8 +48,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
-import org.apache.kafka.common.message.ApiVersionsRequestData;
-import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.DescribeQuorumRequestData;
 import org.apache.kafka.common.message.DescribeQuorumResponseData;
@@ -331,7 +329,7 @@ class ClusterNetworkTest {
         TestNode sender = node(1);
         TestNode receiver = node(2, AUTHORIZER, "allow.everyone.if.no.acl.found=true");
         assertThat(problemOfSending(sender, receiver.address())).contains("User:ANONYMOUS", "super.users");
-        receiver.network.serve((request, session) -> completedFuture(new DescribeQuorumResponseData()), () -> true);
+        receiver.network.serve((request, session) -> completedFuture(new DescribeQuorumResponseData()));
         sendUntilDelivered(sender, receiver);
     }
 
@@ -403,34 +401,13 @@ class ClusterNetworkTest {
         TestNode node = node(1);
         assertThatThrownBy(client(node.address()).send(new DescribeQuorumRequestData())::join)
                 .hasMessageContaining("closed by the peer");
-        node.network.serve((request, session) -> completedFuture(new DescribeQuorumResponseData()), () -> true);
+        node.network.serve((request, session) -> completedFuture(new DescribeQuorumResponseData()));
         assertThat(node(2).network
                         .requestController(node.address(), new DescribeQuorumRequestData())
                         .toCompletableFuture()
                         .join())
                 .isInstanceOf(DescribeQuorumResponseData.class);
         assertThat(client(node.address()).version(ApiKeys.METADATA.id)).isEmpty();
-    }
-
-    @Test
-    void theControllerListenerFinalizesShareAndStreamsGroupsOnlyAfterTheUpgrade() throws IOException {
-        TestNode node = node(1);
-        for (boolean upgraded : List.of(false, true)) {
-            node.network.serve((request, session) -> completedFuture(new DescribeQuorumResponseData()), () -> upgraded);
-            var versions = (ApiVersionsResponseData) node.network
-                    .requestController(
-                            node.address(),
-                            new ApiVersionsRequestData()
-                                    .setClientSoftwareName("test")
-                                    .setClientSoftwareVersion("1"))
-                    .toCompletableFuture()
-                    .join();
-
-            assertThat(versions.finalizedFeatures())
-                    .filteredOn(feature ->
-                            List.of("share.version", "streams.version").contains(feature.name()))
-                    .hasSize(upgraded ? 2 : 0);
-        }
     }
 
     @Test

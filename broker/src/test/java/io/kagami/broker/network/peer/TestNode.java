@@ -96,7 +96,7 @@ final class TestNode implements AutoCloseable {
 
     private CompletionStage<ApiMessage> handle(Request request, Session session) {
         if (request.api().key() == ApiTable.API_VERSIONS) {
-            Handler versions = new ApiVersionsHandler(clusterId::get, id, () -> true);
+            Handler versions = new ApiVersionsHandler(clusterId::get, id);
             return versions.handle(request, session)
                     .thenApply(response -> network.recognizePeer(request, session, response));
         }

@@ -66,17 +66,14 @@ class ImportHandlerTest {
 
     @BeforeEach
     void start() throws IOException {
-        Path file = Files.writeString(
-                dir.resolve("server.properties"),
-                """
+        Path file = Files.writeString(dir.resolve("server.properties"), """
                 log.dirs=%s
                 listeners=SASL_PLAINTEXT://127.0.0.1:9092
                 sasl.enabled.mechanisms=SCRAM-SHA-512
                 sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username="node" password="p";
                 authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
                 super.users=User:admin
-                """
-                        .formatted(dir));
+                """.formatted(dir));
         InstantSource clock = InstantSource.fixed(Instant.ofEpochMilli(1000));
         cluster = RaftCluster.start(
                 Files.createDirectory(dir.resolve("metadata")), 1, null, InstantSource.system(), failure -> {});
@@ -124,7 +121,8 @@ class ImportHandlerTest {
                 replace,
                 flags.contains("prune"),
                 flags.contains("force"),
-                flags.contains("dry"));
+                flags.contains("dry"),
+                false);
     }
 
     private ImportUsersResponse send(String users, String... options) {
@@ -276,9 +274,10 @@ class ImportHandlerTest {
                     .records(10, "seed")
                     .get(0);
             change.run();
-            assertThatThrownBy(() -> apply(planned)).satisfies(failure -> assertThat(
-                            MetadataErrors.refusalIn(failure).errorCode())
-                    .isEqualTo(Errors.INVALID_UPDATE_VERSION.code()));
+            assertThatThrownBy(() -> apply(planned))
+                    .satisfies(failure -> assertThat(
+                                    MetadataErrors.refusalIn(failure).errorCode())
+                            .isEqualTo(Errors.INVALID_UPDATE_VERSION.code()));
         }
     }
 }

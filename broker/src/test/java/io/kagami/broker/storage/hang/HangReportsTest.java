@@ -18,7 +18,6 @@ class HangReportsTest {
 
     private final Map<Integer, HangReports> nodes = new TreeMap<>();
     private long nowMs;
-    private boolean upgraded = true;
 
     HangReportsTest() {
         for (int id : List.of(1, 2, 3, 4)) {
@@ -28,7 +27,6 @@ class HangReportsTest {
                     new HangReports(
                             id,
                             () -> quorum,
-                            () -> upgraded,
                             (address, message) ->
                                     nodes.get(Integer.valueOf(address)).receive(message),
                             () -> nowMs));
@@ -55,13 +53,6 @@ class HangReportsTest {
                 .containsExactly(List.of(HANG), List.of(HANG), List.of(HANG), List.of());
 
         run(2 * HangReports.EXPIRY_MS, List.of());
-        assertThat(nodes.values()).flatMap(HangReports::ofOthers).isEmpty();
-    }
-
-    @Test
-    void nothingIsSentWhileANodeCouldNotReadIt() {
-        upgraded = false;
-        run(1_000, List.of(HANG));
         assertThat(nodes.values()).flatMap(HangReports::ofOthers).isEmpty();
     }
 

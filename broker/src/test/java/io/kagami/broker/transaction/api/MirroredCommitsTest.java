@@ -122,8 +122,6 @@ class MirroredCommitsTest {
     @ParameterizedTest
     @CsvSource({
         "8, drain, 5, COMMITTED_WITH_BUMP, NONE",
-        "7, drain, 5, COMMITTED, NONE",
-        "5, drain, 5, COMMITTED_WITH_BUMP, INVALID_PRODUCER_ID_MAPPING",
         "8, drain, 5, NOT_COMMITTED, INVALID_PRODUCER_ID_MAPPING",
         "8, drain, 4, COMMITTED_WITH_BUMP, INVALID_PRODUCER_ID_MAPPING",
         "8, drain, 6, NOT_COMMITTED, PRODUCER_FENCED",

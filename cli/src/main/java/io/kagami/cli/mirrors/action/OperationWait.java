@@ -47,8 +47,6 @@ public final class OperationWait {
     private volatile long deadlineMs;
     private volatile boolean seen;
     private volatile boolean dryRun;
-    /** The broker is of a release without operations. */
-    private volatile boolean unsupported;
     /** Why the command's own response will not come; null while it may. */
     private volatile String lost;
 
@@ -94,14 +92,14 @@ public final class OperationWait {
                 lost = e.getMessage();
             }
         });
-        return await(request.timeoutMs() == null ? 0 : request.timeoutMs());
+        return await();
     }
 
     /** Waits for an operation that another client has begun. */
     public MirrorResponse attach(Wire wire) {
         brokers = wire.metadata(List.of()).nodes().values();
         lost = "The result is not available.";
-        return await(0);
+        return await();
     }
 
     private void inBackground(String name, Runnable work) {
@@ -111,12 +109,12 @@ public final class OperationWait {
         });
     }
 
-    private MirrorResponse await(long drainMs) {
+    private MirrorResponse await() {
         view.onExit(this::interruption);
         inBackground("operation-progress", () -> {
             if (isPendingAfterPause()) {
                 try (Wire wire = connect.get()) {
-                    poll(wire, drainMs);
+                    poll(wire);
                 }
             }
         });
@@ -133,9 +131,8 @@ public final class OperationWait {
         }
     }
 
-    /** @param drainMs extends the wait for a broker that reports no progress, as releases without operations do */
-    private void poll(Wire wire, long drainMs) {
-        deadlineMs = nowMs() + drainMs + PATIENCE_MS;
+    private void poll(Wire wire) {
+        deadlineMs = nowMs() + PATIENCE_MS;
         int strikes = 0;
         do {
             String problem = "";
@@ -152,10 +149,6 @@ public final class OperationWait {
                     result.complete(operation.result());
                 }
             } catch (Refused e) {
-                if (!seen && Wire.isUnsupported(e)) {
-                    awaitWithoutPolls();
-                    return;
-                }
                 wire.client().learn(brokers);
                 problem = " " + e.getMessage();
                 if (lost != null && ++strikes >= POLLS_MAX) {
@@ -168,17 +161,8 @@ public final class OperationWait {
         } while (isPendingAfterPause());
     }
 
-    private void awaitWithoutPolls() {
-        unsupported = true;
-        while (isPendingAfterPause()) {
-            if (lost != null || nowMs() >= deadlineMs) {
-                throw unfinished(lost != null ? lost : "The broker has not responded in time.");
-            }
-        }
-    }
-
     private String interruption() {
-        return dryRun || unsupported
+        return dryRun
                 ? unfinished("Interrupted.").getMessage()
                 : "Interrupted. The operation may still be running. To get its result:\n  " + waitCommand;
     }

@@ -177,13 +177,7 @@ public final class CheckAction extends MirrorAction {
         CheckClusterMirrorResponse checked = wire.mirrors(
                 PrivateApi.CHECK_CLUSTER_MIRROR,
                 new MirrorTopicsRequest(
-                        request.mirror(),
-                        request.topics(),
-                        request.exclude(),
-                        List.of(MirrorTopicsRequest.MAX_LAG_OPTION + maxLagMs),
-                        null,
-                        null,
-                        maxLagMs),
+                        request.mirror(), request.topics(), request.exclude(), List.of(), null, null, maxLagMs),
                 CheckClusterMirrorResponse.class);
         wire.check(checked.errorCode(), checked.errorMessage(), "Cannot check mirror " + request.mirror());
         MirrorDescription described = clients.isEmpty() ? null : describe(wire);

@@ -48,7 +48,8 @@ public final class ListAction extends MirrorAction {
         if (mirror != null && mirrors.isEmpty()) {
             wire.check(MirrorError.UNKNOWN_CLUSTER_MIRROR.code(), null, "Cannot list mirror " + mirror);
         }
-        Map<String, MirrorSummary> summaries = hasFixedLayout() || mirrors.isEmpty() ? Map.of() : summaries(wire);
+        Map<String, MirrorSummary> summaries =
+                (hasFixedLayout() && !json) || mirrors.isEmpty() ? Map.of() : summaries(wire);
         if (json) {
             List<Map<String, Object>> rows = MirrorRows.listJson(mirrors);
             rows.forEach(row -> Optional.ofNullable(summaries.get(String.valueOf(row.get("mirror"))))

@@ -145,7 +145,7 @@ public final class VerifyAction extends MirrorAction {
         if (json) {
             lines.add(Json.write(report.json()));
         } else {
-            lines.addAll((hasFixedLayout() ? report.fixedTable() : report.table()).lines());
+            lines.addAll(report.table().lines());
             lines.addAll(FindingLines.section("Differences", report.findings(), Severity.ERROR, context()));
             lines.addAll(FindingLines.section("Could not be compared", report.findings(), Severity.UNKNOWN, context()));
             lines.addAll(FindingLines.section(

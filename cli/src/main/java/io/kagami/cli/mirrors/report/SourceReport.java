@@ -63,10 +63,6 @@ public record SourceReport(String status, MirrorHealth health, List<PatternMatch
         if (!json) {
             matches.forEach(match -> screen.out().println("  " + Printable.text(line(match))));
         }
-        if (health == null && status != null) {
-            // A broker of an earlier release sends only text, which may or may not describe a fault.
-            screen.printError("Source: " + Printable.text(status));
-        }
         warnings.forEach(warning -> screen.printError("Warning: " + Printable.text(warning)));
     }
 

@@ -7,7 +7,6 @@ import io.kagami.cli.view.Screen;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.status.MirrorOperation;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Command;
@@ -50,15 +49,11 @@ public final class DrainAction extends StopAction {
 
     @Override
     protected MirrorTopicsRequest request(List<String> options) {
-        List<String> all = new ArrayList<>(options);
-        if (timeout != null) {
-            all.add(MirrorTopicsRequest.TIMEOUT_OPTION + timeout.toMillis());
-        }
         return new MirrorTopicsRequest(
                 mirror,
                 selection.topics(),
                 selection.exclude(),
-                all,
+                options,
                 MirrorOperation.newId(),
                 timeout().toMillis(),
                 null);

@@ -89,8 +89,14 @@ public final class FailoverAction extends StopAction {
         if (consistent) {
             options.add("consistent");
         }
-        if (offsetGap != null && offsetGap != NONE) {
-            options.add("offset-gap");
+        if (coveredOffsets) {
+            options.add("covered-offsets");
+        }
+        if (latestOffsets) {
+            options.add("latest-offsets");
+        }
+        if (offsetGap != null) {
+            options.add(offsetGap == NONE ? "no-offset-gap" : "offset-gap");
         }
         return options;
     }
@@ -103,10 +109,7 @@ public final class FailoverAction extends StopAction {
 
     @Override
     protected int run() {
-        // An earlier broker would ignore this flag, but refuses the other two together.
-        require(
-                !coveredOffsets || modes() == 1,
-                "give only one of --consistent, --covered-offsets and --latest-offsets");
+        require(modes() <= 1, "give only one of --consistent, --covered-offsets and --latest-offsets");
         return super.run();
     }
 
@@ -131,17 +134,8 @@ public final class FailoverAction extends StopAction {
 
     @Override
     protected MirrorTopicsRequest request(List<String> options) {
-        List<String> overrides = new ArrayList<>();
-        if (coveredOffsets) {
-            overrides.add("covered-offsets");
-        }
-        if (offsetGap != null && offsetGap == NONE) {
-            overrides.add("no-offset-gap");
-        }
         return super.request(options)
-                .withOverrides(overrides)
-                .withOffsetGap(offsetGap == null || offsetGap == AUTO || offsetGap == NONE ? null : offsetGap)
-                .withLatestOffsets(latestOffsets);
+                .withOffsetGap(offsetGap == null || offsetGap == AUTO || offsetGap == NONE ? null : offsetGap);
     }
 
     @Override

@@ -13,8 +13,6 @@ import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.client.AnswerLost;
 import io.kagami.protocol.client.UnsupportedApi;
-import io.kagami.protocol.status.KeptItem;
-import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.List;
@@ -76,8 +74,7 @@ class ConfirmationTest {
                 "delete m",
                 "start m --topics t --truncate-local",
                 "start m --topics t --recopy",
-                "recover m --topics t --from-scratch",
-                "recover m --topics t --accept-config"
+                "recover m --topics t --from-scratch"
             })
     void aDestructiveCommandRunsOnlyAfterAYes(String command) {
         assertThat(run(command, "n")).isOne();
@@ -149,45 +146,6 @@ class ConfirmationTest {
         assertThat(shell.err()).contains(PrivateApi.PUSH_MIRROR_TOPICS.name());
         assertThat(previews).isEmpty();
         assertThat(changes()).isZero();
-    }
-
-    @Test
-    void anAcceptanceShowsItsCountFirst() {
-        shell.cluster.answers.put(
-                PrivateApi.RECOVER_MIRROR_TOPICS,
-                new MirrorResponse(
-                        (short) 0,
-                        null,
-                        List.of(TopicResult.of("t", Errors.NONE, StatusCode.ACCEPT_REMOVES.of(937))),
-                        List.of()));
-        assertThat(run("recover m --topics t --accept-config", "n")).isOne();
-        assertThat(run("recover m --topics t --accept-config --dry-run", "y")).isZero();
-        assertThat(shell.out()).contains("937");
-        assertThat(run("recover m --topics t --truncate-local --dry-run", "y")).isEqualTo(2);
-        assertThat(previews).singleElement().asString().contains("937");
-        assertThat(changes()).isZero();
-    }
-
-    @Test
-    void anAcceptanceConfirmsOnlyWhatItsPromptHasCounted() {
-        Notice count = StatusCode.ACCEPT_REMOVES.of(937);
-        MirrorTopicsRequest plain = new MirrorTopicsRequest("m", List.of("t"), List.of(), List.of("accept-config"));
-
-        assertThat(acceptAfter(count.with(KeptItem.ID, "t/1"), "")).isEqualTo(plain.withKeptIds(List.of("t/1")));
-        assertThat(acceptAfter(count.with(KeptItem.ID, "t/1"), " --yes")).isEqualTo(plain);
-        assertThat(acceptAfter(count, "")).as("an earlier release").isEqualTo(plain);
-        assertThat(acceptAfter(StatusCode.ACCEPT_NOT_COUNTED.of("late"), "")).isEqualTo(plain);
-        assertThat(acceptAfter(StatusCode.RESTORE_PENDING.of(), ""))
-                .as("nothing was held")
-                .isEqualTo(new MirrorTopicsRequest("m", List.of("t"), List.of(), List.of()));
-    }
-
-    private MirrorTopicsRequest acceptAfter(Notice preview, String options) {
-        shell.cluster.answers.put(
-                PrivateApi.RECOVER_MIRROR_TOPICS,
-                new MirrorResponse((short) 0, null, List.of(TopicResult.of("t", Errors.NONE, preview)), List.of()));
-        assertThat(run("recover m --topics t --accept-config" + options, "y")).isZero();
-        return shell.cluster.lastCommand;
     }
 
     @Test

@@ -23,7 +23,6 @@ import io.kagami.protocol.status.KeptId;
 import io.kagami.sim.Seeds;
 import io.kagami.sim.runtime.Threshold;
 import io.kagami.sim.world.Node;
-import io.kagami.sim.world.OldNode;
 import io.kagami.sim.world.World;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -341,23 +340,5 @@ class SavedRangesTest {
 
             assertThat(readAll(holder.id())).isEqualTo(o.world.salvaged(entry)).isNotEmpty();
         });
-    }
-
-    @Test
-    void noOtherNodeIsAskedDuringAnUpgrade() {
-        Seeds.forEach(
-                1,
-                seed -> World.run(seed, world -> {
-                    OldNode old = new OldNode(world);
-                    o = new OffloadWorld(world, 3, Map.of());
-                    caller = world.nodes().stream()
-                            .filter(node -> !node.equals(old.node()))
-                            .findFirst()
-                            .orElseThrow();
-
-                    assertThat(call(SavedRanges::list).silentNodes()).hasSize(2).doesNotContain(caller.id());
-                    assertThat(errorOf(saved -> saved.remove(old.node().id(), "file")))
-                            .isEqualTo(Errors.UNSUPPORTED_VERSION);
-                }));
     }
 }

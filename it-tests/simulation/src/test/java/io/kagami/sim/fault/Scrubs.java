@@ -68,7 +68,7 @@ public final class Scrubs {
     }
 
     private NodeScrub send(PrivateApi api, Node node) {
-        var request = PrivateMessages.request(api, new ScrubRequest(List.of(node.id()), 0));
+        var request = PrivateMessages.request(api, new ScrubRequest(List.of(node.id()), 0, false));
         var response = (ScrubResponse)
                 client.send(node.id(), request, PrivateMessage.class).body();
         RequestFailed.check(response.errorCode(), response);

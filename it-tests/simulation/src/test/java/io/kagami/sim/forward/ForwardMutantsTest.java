@@ -78,8 +78,8 @@ class ForwardMutantsTest extends MutantSuite {
                     Set.of(Invariant.DURABILITY, Invariant.RETRIABLE_ERRORS),
                     Mutant.edit(
                             "broker/transaction/api/ProducerIds",
-                            "image.brokers().supports(Feature.FORMAT_8)",
-                            "false")),
+                            "ProducerIdRange.of(cluster.image().clusterId()).first()",
+                            "0")),
             inSwarm(
                     "a redirected producer does not wait for the mirror",
                     Set.of(Invariant.EXACTLY_ONCE),

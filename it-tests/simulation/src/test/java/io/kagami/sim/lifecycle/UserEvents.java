@@ -81,7 +81,7 @@ final class UserEvents {
                 new SourceUsers(SOURCE, generation, generation, SourceUsers.Extent.ALL, SourceUsers.listOf(users));
         ImportUsersResponse response = world.mirror.operator.send(
                 PrivateApi.IMPORT_USERS,
-                new ImportUsersRequest(input, List.of(), true, false, false),
+                new ImportUsersRequest(input, List.of(), true, false, false, false),
                 ImportUsersResponse.class,
                 TIMEOUT);
         if (response.errorCode() == 0) {

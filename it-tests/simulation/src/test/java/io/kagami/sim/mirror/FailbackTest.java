@@ -245,10 +245,13 @@ class FailbackTest {
             ok(world.operator.stop("t0", Permit.FORCE));
             assertThat(world.phase("t0")).isEqualTo(Phase.STOPPED);
             var stored = world.operator.send(
-                    PrivateApi.READ_MIRROR_OFFSETS,
-                    new MirrorMessages.ReadMirrorOffsetsRequest(
-                            Source.CLUSTER_ID, List.of(world.topic("t0").id())),
-                    MirrorMessages.ReadMirrorOffsetsResponse.class);
+                    PrivateApi.DESCRIBE_CLUSTER_MIRRORS,
+                    new MirrorMessages.DescribeClusterMirrorsRequest(
+                            List.of(),
+                            false,
+                            Source.CLUSTER_ID,
+                            List.of(world.topic("t0").id())),
+                    MirrorMessages.DescribeClusterMirrorsResponse.class);
             assertThat(stored.positions())
                     .extracting(MirroredPosition::endOffset)
                     .containsExactly(logs.common);

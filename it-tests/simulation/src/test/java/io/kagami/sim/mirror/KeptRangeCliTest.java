@@ -5,7 +5,6 @@ import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.metadata.core.OwnTopics;
-import io.kagami.mirror.core.Feature;
 import io.kagami.protocol.JsonText;
 import io.kagami.protocol.MirrorMessages.DescribeKeptRangesRequest;
 import io.kagami.protocol.MirrorMessages.DescribeKeptRangesResponse;
@@ -280,10 +279,7 @@ class KeptRangeCliTest {
     void aFileThatWasProducedBeforeItsImportIsNotProducedAgain() {
         World.run(1, simulated -> {
             AtomicBoolean upgraded = new AtomicBoolean();
-            simulated
-                    .scheduler()
-                    .hooks()
-                    .replaceVersions(current -> upgraded.get() ? current : Feature.UNDO.metadataVersion());
+            simulated.scheduler().hooks().replaceVersions(current -> upgraded.get() ? current : current - 1);
             mirror(new MirrorWorld(simulated, 3, Map.of()));
             failOver();
             write(3);

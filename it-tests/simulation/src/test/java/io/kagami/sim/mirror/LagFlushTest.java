@@ -3,24 +3,19 @@ package io.kagami.sim.mirror;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Permit;
-import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.world.World;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.api.Test;
 
 /** What a failover knows of a lost source after a power failure of all nodes. */
 class LagFlushTest {
     @Tag("full")
-    @ParameterizedTest
-    @EnumSource(names = {"PROVISIONAL_LAG", "FLUSHED_LAG"})
-    void theLastCheckpointSurvivesAndOnlyAnUpgradeWidensTheGap(Feature newest) {
+    @Test
+    void theLastCheckpointSurvives() {
         World.run(1, simulated -> {
-            simulated.scheduler().hooks().replaceVersions(current -> newest.metadataVersion());
             MirrorWorld world = new MirrorWorld(simulated, 3, Map.of("min.insync.replicas", "2"));
             world.source.holes = 0;
             world.source.create("t1", 1);
@@ -39,9 +34,6 @@ class LagFlushTest {
             world.crash(true);
             world.run(10_000);
 
-            assertThat(world.operator.stopWithGap("t1", 5L, Permit.DRY_RUN).notices().stream()
-                            .anyMatch(warning -> warning.is(StatusCode.OFFSET_GAP_WIDENED)))
-                    .isEqualTo(newest == Feature.PROVISIONAL_LAG);
             ok(world.operator.stopWithGap("t1", 5L, Permit.FORCE));
             assertThat(Stops.receipt(world, "t1").partitions().get(0).sourceEndOffset())
                     .isEqualTo(log.end);

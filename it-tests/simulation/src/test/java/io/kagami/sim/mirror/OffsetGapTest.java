@@ -98,9 +98,11 @@ class OffsetGapTest {
                 long end = world.source.log(topic, row.partition()).end;
                 assertThat(row.offsetGap()).isEqualTo(new Receipt.Gap(end, end + offsets, false));
                 assertThat(row.endOffset()).isEqualTo(end + offsets);
-                world.await("the replicas", () -> world.world.nodes().stream()
-                        .map(node -> world.auditor.log(node.id(), world.topic(topic), row.partition()))
-                        .allMatch(log -> log != null && log.end() == end + offsets));
+                world.await(
+                        "the replicas",
+                        () -> world.world.nodes().stream()
+                                .map(node -> world.auditor.log(node.id(), world.topic(topic), row.partition()))
+                                .allMatch(log -> log != null && log.end() == end + offsets));
             }
         }
         assertThat(world.committed("done", "t1", 0)).isEqualTo(gap(world).endOffset());
@@ -274,8 +276,7 @@ class OffsetGapTest {
                         .isEqualTo(2);
             }
             assertThat(codes(ok(world.operator.stopWithGap("t1", HUGE, Permit.DRY_RUN))))
-                    .contains(StatusCode.OFFSET_GAP_FORECAST)
-                    .doesNotContain(StatusCode.OFFSET_GAP_BLOCKS_PUSH);
+                    .contains(StatusCode.OFFSET_GAP_FORECAST);
             world.assertEqual();
 
             ok(world.operator.stop("t1"));

@@ -1,7 +1,6 @@
 package io.kagami.sim.mirror;
 
 import io.kagami.broker.metadata.core.TopicImage;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Permit;
@@ -175,10 +174,6 @@ public final class PrefixedSource {
     }
 
     private void audit() {
-        require(
-                !exists() || world.auditor.image().brokers().supports(Feature.TOPIC_PREFIX),
-                Invariant.METADATA,
-                () -> "exists before the upgrade");
         require(
                 drills || topics().allMatch(TopicImage::mirrored),
                 Invariant.SEPARATE_SOURCES,

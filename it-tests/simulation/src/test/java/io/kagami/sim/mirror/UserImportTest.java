@@ -17,8 +17,6 @@ import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.client.RequestFailed;
 import io.kagami.sim.source.Target;
 import io.kagami.sim.world.Node;
-import io.kagami.sim.world.OldNode;
-import io.kagami.sim.world.World;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
@@ -54,7 +52,7 @@ class UserImportTest {
                 new SourceUsers(source, generation, generation, Extent.ALL, SourceUsers.listOf(users(generation)));
         return world.operator.send(
                 PrivateApi.IMPORT_USERS,
-                new ImportUsersRequest(input, List.of(), true, force, dryRun),
+                new ImportUsersRequest(input, List.of(), true, force, dryRun, false),
                 ImportUsersResponse.class);
     }
 
@@ -166,19 +164,6 @@ class UserImportTest {
                     .contains(advice);
             Operator.ok(world.operator.delete());
             assertThat(send(world, source, 4, false, false).notices()).anyMatch(revokes);
-        });
-    }
-
-    @Test
-    void anImportIsRefusedUntilARollingUpgradeHasEnded() {
-        World.run(1, machines -> {
-            OldNode old = new OldNode(machines);
-            MirrorWorld world = new MirrorWorld(machines, 3, Map.of());
-            assertThat(send(world, 1)).isEqualTo(Errors.UNSUPPORTED_VERSION);
-            world.kill(old.node(), false);
-            world.restartAll();
-            assertThat(send(world, 1)).isEqualTo(Errors.NONE);
-            awaitGeneration(world, 1);
         });
     }
 

@@ -17,22 +17,18 @@ import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclMessages;
 import io.kagami.protocol.acl.AclResource;
 import io.kagami.protocol.status.StatusCode;
-import io.kagami.sim.Seeds;
 import io.kagami.sim.bucket.Recovered;
 import io.kagami.sim.bucket.SimBucket;
 import io.kagami.sim.mirror.MirrorWorld;
 import io.kagami.sim.mirror.Operator;
 import io.kagami.sim.source.Source;
 import io.kagami.sim.source.SourceLog;
-import io.kagami.sim.world.OldNode;
-import io.kagami.sim.world.World;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.message.DescribeAclsResponseData;
-import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourceType;
 import org.junit.jupiter.api.Test;
@@ -140,25 +136,6 @@ class RelayCommandsTest {
         });
     }
 
-    @Test
-    void aRelayWaitsForTheEndOfAnUpgrade() {
-        Seeds.forEach(
-                1,
-                seed -> World.run(seed, simulated -> {
-                    OldNode old = new OldNode(simulated);
-                    RelayWorld world = new RelayWorld(simulated, 3, Map.of());
-                    world.write();
-                    world.startMirrors();
-                    assertThat(Operator.errorOf(world.to.push(TOPIC))).isEqualTo(Errors.UNSUPPORTED_VERSION.code());
-                    assertThat(world.next.topics).isEmpty();
-
-                    world.mirror.kill(old.node(), false);
-                    world.mirror.restartAll();
-                    world.insist(() -> world.to.push(TOPIC));
-                    world.awaitRelayed();
-                }));
-    }
-
     private static int verify(RelayWorld world, String mirror) {
         return world.from.cli("mirrors", "verify", mirror, "--topics", TOPIC).exitCode();
     }
@@ -197,9 +174,11 @@ class RelayCommandsTest {
     }
 
     private static void awaitAcls(RelayWorld world, Acl acl) {
-        world.mirror.await("only " + acl, () -> world.mirror.auditor.image().security().acls().stream()
-                .toList()
-                .equals(List.of(acl)));
+        world.mirror.await(
+                "only " + acl,
+                () -> world.mirror.auditor.image().security().acls().stream()
+                        .toList()
+                        .equals(List.of(acl)));
     }
 
     @Test
@@ -220,8 +199,10 @@ class RelayCommandsTest {
 
             ok(world.from.drain(TOPIC, COMMAND_MS));
             ok(world.to.handOver(TOPIC, COMMAND_MS));
-            world.mirror.await("the target's ACL", () -> world.mirror.auditor.image().security().acls().stream()
-                    .anyMatch(reader("carol")::equals));
+            world.mirror.await(
+                    "the target's ACL",
+                    () -> world.mirror.auditor.image().security().acls().stream()
+                            .anyMatch(reader("carol")::equals));
         });
     }
 

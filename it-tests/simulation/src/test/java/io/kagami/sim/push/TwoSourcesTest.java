@@ -20,14 +20,11 @@ import io.kagami.sim.mirror.Operator;
 import io.kagami.sim.source.Source;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.source.Target;
-import io.kagami.sim.world.OldNode;
-import io.kagami.sim.world.World;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.ApiKeys;
-import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -63,21 +60,6 @@ class TwoSourcesTest {
         Uuid topicId() {
             return source.topics.get(TOPIC).id;
         }
-    }
-
-    @Test
-    void aPatternReachesNoTopicOutsideTheMirrorDuringAnUpgrade() {
-        World.run(1, machines -> {
-            new OldNode(machines);
-            PushWorld world = new PushWorld(machines, 3);
-            world.mirrorTopic();
-            West west = West.start(world);
-            world.drain();
-            Uuid own = west.topicId();
-            assertThat(west.operator.push("all", Permit.RECREATE).errorCode())
-                    .isEqualTo(Errors.UNSUPPORTED_VERSION.code());
-            assertThat(west.topicId()).isEqualTo(own);
-        });
     }
 
     @Test

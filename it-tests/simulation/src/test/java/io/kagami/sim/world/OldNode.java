@@ -1,10 +1,9 @@
 package io.kagami.sim.world;
 
-import io.kagami.mirror.core.Feature;
 import io.kagami.sim.runtime.Probe;
 import java.util.concurrent.CompletableFuture;
 
-/** Lets one node register the metadata version of format 8 until it restarts. That runs the gates of all later features, but not the code of that release. */
+/** Lets one node register the metadata version of the previous release until it restarts. That runs the gates of all later features, but not the code of that release. */
 public final class OldNode {
     private final World world;
     private final CompletableFuture<Void> registered = new CompletableFuture<>();
@@ -28,7 +27,7 @@ public final class OldNode {
                 .findAny()
                 .orElseThrow();
         world.note(node, "has an earlier metadata version");
-        return Feature.FORMAT_8.metadataVersion();
+        return current - 1;
     }
 
     public Node node() {

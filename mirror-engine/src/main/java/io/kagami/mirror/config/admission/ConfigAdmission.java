@@ -23,7 +23,6 @@ import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.security.SecurityFault;
 import io.kagami.protocol.security.SecurityKeys;
 import java.util.ArrayList;
-import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -46,20 +45,8 @@ public final class ConfigAdmission {
     /** No further problem is added to a message of this length. */
     private static final int MESSAGE_CHARACTERS = 6_000;
 
-    /** A node of an earlier release would take them for errors, and stop the mirror. */
-    private static final Map<MirrorKey, Feature> GATED_KEYS = new EnumMap<>(Map.ofEntries(
-            Map.entry(MirrorKey.FAILOVER_CONSISTENT, Feature.FAILOVER_OPTIONS),
-            Map.entry(MirrorKey.CUT_STALL, Feature.FAILOVER_OPTIONS),
-            Map.entry(MirrorKey.LOGINS_EXCLUDE, Feature.LOGIN_CHECK),
-            Map.entry(MirrorKey.QUOTAS_SYNC, Feature.QUOTA_SYNC),
-            Map.entry(MirrorKey.FAILOVER_MODE, Feature.STORED_FAILOVER),
-            Map.entry(MirrorKey.FAILOVER_GAP, Feature.STORED_FAILOVER),
-            Map.entry(MirrorKey.TOPICS_STARTED, Feature.FORMAT_11),
-            Map.entry(MirrorKey.TOPICS_OFFLOAD, Feature.BUCKET),
-            Map.entry(MirrorKey.KEPT_RETENTION, Feature.KEPT_RECORDS),
-            Map.entry(MirrorKey.KEPT_EXEMPT, Feature.KEPT_RECORDS),
-            Map.entry(MirrorKey.PRINCIPAL_MAP, Feature.PRINCIPAL_MAP),
-            Map.entry(MirrorKey.TOPICS_PREFIX, Feature.TOPIC_PREFIX)));
+    /** A node of the previous release would take them for errors, and stop the mirror. */
+    private static final Map<MirrorKey, Feature> GATED_KEYS = Map.of(MirrorKey.TOPICS_STARTED, Feature.FORMAT_11);
 
     private static final List<MirrorKey> TOPIC_FILTERS = List.of(
             MirrorKey.TOPICS_INCLUDE,
@@ -263,14 +250,13 @@ public final class ConfigAdmission {
         if (key == null) {
             return List.of();
         }
-        List<String> patterns =
-                switch (key) {
-                    case GROUPS_INCLUDE, GROUPS_EXCLUDE, LOGINS_EXCLUDE, PROPERTIES_EXCLUDE ->
-                        MirrorConfigReader.entries(value);
-                    case TOPICS_STARTED -> StartedTopics.parse(value).regexes();
-                    case ACLS_INCLUDE, ACLS_EXCLUDE -> AclRules.patterns(value);
-                    default -> TOPIC_FILTERS.contains(key) ? MirrorConfigReader.entries(value) : List.of();
-                };
+        List<String> patterns = switch (key) {
+            case GROUPS_INCLUDE, GROUPS_EXCLUDE, LOGINS_EXCLUDE, PROPERTIES_EXCLUDE ->
+                MirrorConfigReader.entries(value);
+            case TOPICS_STARTED -> StartedTopics.parse(value).regexes();
+            case ACLS_INCLUDE, ACLS_EXCLUDE -> AclRules.patterns(value);
+            default -> TOPIC_FILTERS.contains(key) ? MirrorConfigReader.entries(value) : List.of();
+        };
         try {
             TopicSelector.admit(patterns);
         } catch (IllegalArgumentException e) {

@@ -4,7 +4,6 @@ import io.kagami.log.core.Removal.Extent;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.copy.align.DivergenceFinder.Found;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.Permit;
@@ -182,7 +181,7 @@ final class ExistingLogCheck {
         if (topic.mirror() == null || (startsOver && !restores())) {
             return;
         }
-        if (restores() && mirror.cluster().supports(Feature.LAST_COPY)) {
+        if (restores()) {
             checkReplacedValues(log);
             checkLostRecords(log);
         }
@@ -249,12 +248,9 @@ final class ExistingLogCheck {
                 kept -> {
                     if (kept < log.common().common()) {
                         recopies.add(range);
-                    } else if (mirror.cluster().supports(Feature.LAST_COPY)) {
+                    } else {
                         recopies.add(new TruncationPreview.Recopy(
                                 range.partition(), RecopyReason.HELD, range.from(), range.end()));
-                    } else {
-                        problems.add("partition " + range.partition()
-                                + ": a recopy would remove held records; finish the upgrade first");
                     }
                     finishedOne();
                 },

@@ -9,7 +9,6 @@ import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.copy.align.core.CopyBack;
 import io.kagami.mirror.core.Failure;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.loop.Flow;
@@ -293,8 +292,7 @@ final class RetentionGaps {
     private boolean beginsMirroring(Gap gap) {
         return Lifecycle.firstAlignment(gap.part().owner().state())
                 && !gap.at().isEmpty()
-                && mirror.handedOverOffset(gap.id()) < 0
-                && mirror.cluster().supports(Feature.FAILOVER_OPTIONS);
+                && mirror.handedOverOffset(gap.id()) < 0;
     }
 
     private void findEnd(Gap gap, LongConsumer then) {
@@ -323,7 +321,7 @@ final class RetentionGaps {
                 deletions.findMistake(deletion),
                 gap.ifCurrent(mistake -> {
                     gap.part().owner().note(null);
-                    if (mistake.isPresent() && mirror.cluster().supports(Feature.LAST_COPY)) {
+                    if (mistake.isPresent()) {
                         findEnd(
                                 gap,
                                 end -> restartAt(gap, end < gap.firstMissing() ? gap.sourceStart() : end, mistake));
@@ -367,7 +365,7 @@ final class RetentionGaps {
                 -1,
                 why,
                 false,
-                mistake.filter(found -> mirror.cluster().supports(Feature.LAST_COPY)),
+                mistake,
                 readBy,
                 // Before a command's alignment, the log may have records that the source never had.
                 readBy.isEmpty()

@@ -6,7 +6,6 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.copy.lag.core.LagClock;
 import io.kagami.mirror.copy.lag.core.LagSample;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LagStore;
@@ -201,7 +200,7 @@ public final class LagCheckpoints {
                 clock.idleAtMs() != storedClock.idleAtMs() || clock.offsetsAtMs() != storedClock.offsetsAtMs();
         boolean silent = clock.idleAtMs() == previousMs;
         boolean due = forced || silent || memory.nowMs() - storedClock.nowMs() >= IDLE_MS;
-        if (mirror.cluster().supports(Feature.FORMAT_8) && (!changed.isEmpty() || (advanced && due))) {
+        if (!changed.isEmpty() || (advanced && due)) {
             return write(changed.entrySet().iterator());
         }
         return completedFuture(null);

@@ -1,7 +1,6 @@
 package io.kagami.mirror.copy.lag;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.copy.lag.core.LagDrift;
 import io.kagami.mirror.copy.lag.core.LagSample;
 import io.kagami.mirror.copy.lag.core.WriteRhythm;
 import io.kagami.mirror.core.LastPosition;
@@ -41,9 +40,6 @@ public final class LagMemory {
     /** The {@link LagClock} less this node's monotonic clock. */
     private long originMs;
 
-    /** When samples were loaded whose successors a power failure may have taken, or -1. */
-    private long provisionalAtMs = -1;
-
     public LagMemory(MirrorContext mirror) {
         this.mirror = mirror;
     }
@@ -53,17 +49,6 @@ public final class LagMemory {
                         .resume(mirror.leadership().self(), mirror.executor().nowMs())
                 - mirror.executor().elapsedMs();
         stored.samples().forEach((id, sample) -> samples.put(id, sample.resolve(stored.clock())));
-        provisionalAtMs = stored.provisional() && !samples.isEmpty() ? nowMs() : -1;
-    }
-
-    /** Raises a peak rate to the highest that a lost checkpoint can have had. */
-    public double peakRateMax(double rate) {
-        return provisionalAtMs < 0 ? rate : LagDrift.lostRateMax(rate);
-    }
-
-    /** How far a lost checkpoint can have been ahead of the sample's source end offset. */
-    public long lostOffsetsMax(LagSample sample) {
-        return sample.measuredAtMs() <= provisionalAtMs ? LagDrift.lostOffsetsMax(sample) : 0;
     }
 
     /** The time on the {@link LagClock}. */

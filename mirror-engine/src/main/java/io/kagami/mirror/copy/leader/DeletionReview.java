@@ -81,9 +81,7 @@ public final class DeletionReview implements DeletionCheck {
 
     @Override
     public CompletionStage<Void> notePassedGroups(Deletion deletion) {
-        return mirror.cluster().supports(Feature.UNDO)
-                ? Flow.attempt(() -> new Review(deletion, false).notePassedGroups())
-                : DONE;
+        return Flow.attempt(() -> new Review(deletion, false).notePassedGroups());
     }
 
     @Override
@@ -253,10 +251,7 @@ public final class DeletionReview implements DeletionCheck {
 
         private CompletableFuture<Optional<Mistake>> confirm(Map<String, Long> passed) {
             long firstUnread = Math.max(startOffset, Collections.min(passed.values()));
-            return confirm(
-                    firstUnread,
-                    cause(passed, firstUnread),
-                    mirror.cluster().supports(Feature.UNDO) ? passed : Map.of());
+            return confirm(firstUnread, cause(passed, firstUnread), passed);
         }
 
         private String cause(Map<String, Long> passed, long firstUnread) {
@@ -349,11 +344,6 @@ public final class DeletionReview implements DeletionCheck {
         }
 
         private CompletableFuture<Void> saveOrHold(Mistake mistake) {
-            if (!mirror.cluster().supports(Feature.LAST_COPY)) {
-                hold.accept(id.topic());
-                throw new IllegalStateException(
-                        mistake.cause() + ", and they can be salvaged only when all nodes are upgraded");
-            }
             return salvage(Purpose.of(Cause.UNREAD_DELETED))
                     .thenCompose(file -> record(mistake.entry(mirror.executor().nowMs(), file)))
                     .exceptionallyCompose(failure -> {

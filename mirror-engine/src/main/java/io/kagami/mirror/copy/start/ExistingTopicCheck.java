@@ -6,7 +6,6 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.TopicOrigins;
 import io.kagami.mirror.core.Failure;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.loop.Stages;
@@ -121,9 +120,7 @@ public final class ExistingTopicCheck {
     }
 
     private CompletableFuture<TopicResult> identify(TruncationPreview preview) {
-        if (!mirror.cluster().supports(Feature.LAST_COPY)) {
-            return refuseId("their records are compared only once all nodes are upgraded");
-        } else if (!preview.problems().isEmpty()) {
+        if (!preview.problems().isEmpty()) {
             return decide(preview);
         } else if (preview.identity() == Identity.OTHER) {
             return refuseId("it lacks the last mirrored records");

@@ -5,7 +5,6 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.FailoverStore.Table;
 import java.nio.ByteBuffer;
@@ -63,7 +62,7 @@ public final class MissingTopics {
 
     private void store() {
         List<String> wanted = found.subList(0, Math.min(found.size(), STORED_MAX));
-        if (storing || wanted.equals(stored) || !mirror.cluster().supports(Feature.MISSING_TOPICS)) {
+        if (storing || wanted.equals(stored)) {
             return;
         }
         storing = true;

@@ -4,7 +4,6 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.config.MirrorKey;
 import io.kagami.mirror.core.Cuts;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.cut.coordinator.KeeperState.Invalid;
 import io.kagami.mirror.cut.coordinator.KeeperState.Outdated;
@@ -193,9 +192,9 @@ final class CutKeeper {
             return stored.delete(() -> !inUse.getAsBoolean())
                     .thenAccept(deleted -> state = deleted ? state.valid() : state);
         }
-        if (topics.isEmpty() || impossible.isPresent() || !mirror.cluster().supports(Feature.FAILOVER_OPTIONS)) {
+        if (topics.isEmpty() || impossible.isPresent()) {
             endSession();
-            halted = topics.isEmpty() ? null : impossible.orElseGet(StatusCode.CUT_NEEDS_UPGRADE::of);
+            halted = topics.isEmpty() ? null : impossible.orElseThrow();
             return CompletableFuture.completedFuture(null);
         }
         CutSession current = state.session();
@@ -427,8 +426,10 @@ final class CutKeeper {
             session.close();
             // The function would keep the tracker in memory.
             Map<PartitionName, Long> starts = new HashMap<>();
-            session.members().scope().topics().forEach(topic -> topic.all()
-                    .forEach(at -> starts.put(at, sourceStarts.applyAsLong(at))));
+            session.members()
+                    .scope()
+                    .topics()
+                    .forEach(topic -> topic.all().forEach(at -> starts.put(at, sourceStarts.applyAsLong(at))));
             sourceStarts = at -> starts.getOrDefault(at, 0L);
         }
         state = state.with(null);
@@ -462,10 +463,13 @@ final class CutKeeper {
     }
 
     private void updateHolds(boolean releasesStarts) {
-        mirror.onLoop(sendHolds(releasesStarts), done -> {}, failure -> LOG.atDebug()
-                .addKeyValue("mirror", mirror.name())
-                .addKeyValue("reason", Texts.reason(failure))
-                .log("A broker keeps its earlier holds until the next call"));
+        mirror.onLoop(
+                sendHolds(releasesStarts),
+                done -> {},
+                failure -> LOG.atDebug()
+                        .addKeyValue("mirror", mirror.name())
+                        .addKeyValue("reason", Texts.reason(failure))
+                        .log("A broker keeps its earlier holds until the next call"));
     }
 
     private CompletableFuture<Void> sendHolds(boolean releasesStarts) {

@@ -1,7 +1,6 @@
 package io.kagami.mirror.cut.coordinator;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.packed.GroupTopic;
 import io.kagami.mirror.cut.coordinator.CutRows.Header;
@@ -256,18 +255,11 @@ final class StoredCut {
                 return CompletableFuture.completedFuture(false);
             }
             Map<String, ByteBuffer> changes = whole ? deletions() : FailoverStore.newRows();
-            boolean hasStandings = mirror.cluster().supports(Feature.CUT_STANDINGS);
             Map<String, TopicStanding> places = new HashMap<>(cut.standings());
             Map<String, TopicCut> next = new LinkedHashMap<>();
             for (CutScope.Topic topic : of.topics()) {
                 TopicStanding standing = places.getOrDefault(topic.name(), TopicStanding.PLAIN);
-                // An earlier release would take the topic for current, but it reports one that the cut lacks.
-                boolean unsaid = !hasStandings && standing.place() == Place.BEHIND;
-                if (unsaid && standing.transactional()) {
-                    return CompletableFuture.completedFuture(false);
-                } else if (unsaid || standing.place() == Place.OUTSIDE) {
-                    places.put(topic.name(), new TopicStanding(Place.OUTSIDE, standing.transactional()));
-                } else {
+                if (standing.place() != Place.OUTSIDE) {
                     next.put(
                             topic.name(),
                             new TopicCut(
@@ -281,16 +273,14 @@ final class StoredCut {
             }
             compare(whole ? Map.of() : topics, next, CutRows::topicRow, CutRows::bytes, changes);
             cut.offsets().forEach(group -> changes.put(CutRows.groupRow(group), CutRows.bytes(group)));
-            if (hasStandings) {
-                compare(whole ? Map.of() : standings, places, CutRows::standingRow, CutRows::bytes, changes);
-                if (whole || !of.equals(scope)) {
-                    changes.put(CutRows.SCOPE, CutRows.bytes(of));
-                }
-                if (whole || !cut.producersWithOffsets().equals(producers)) {
-                    changes.put(CutRows.PRODUCERS, CutRows.bytes(cut.producersWithOffsets()));
-                }
+            compare(whole ? Map.of() : standings, places, CutRows::standingRow, CutRows::bytes, changes);
+            if (whole || !of.equals(scope)) {
+                changes.put(CutRows.SCOPE, CutRows.bytes(of));
             }
-            if (cut.bookmark() != null && mirror.cluster().supports(Feature.CUT_BOOKMARK)) {
+            if (whole || !cut.producersWithOffsets().equals(producers)) {
+                changes.put(CutRows.PRODUCERS, CutRows.bytes(cut.producersWithOffsets()));
+            }
+            if (cut.bookmark() != null) {
                 changes.put(CutRows.BOOKMARK, CutRows.bytes(cut.bookmark()));
             }
             changes.entrySet().removeIf(change -> Objects.equals(change.getValue(), rows.get(change.getKey())));
@@ -311,9 +301,9 @@ final class StoredCut {
                     && Math.abs(wallMs - header.atMs()) < IDLE_MS;
             return (idle ? CompletableFuture.completedFuture(null) : write(stamped, changes)).thenApply(done -> {
                 topics = next;
-                standings = hasStandings ? places : Map.of();
-                scope = hasStandings ? of : CutRows.scope(null);
-                producers = hasStandings ? cut.producersWithOffsets() : Set.of();
+                standings = places;
+                scope = of;
+                producers = cut.producersWithOffsets();
                 atMs = cut.atMs();
                 input.onStored(cut.offsets(), whole, atMs);
                 return true;

@@ -51,11 +51,6 @@ public record OffsetGap(long knownEnd, long size, boolean estimated) {
         return Math.round(RATE_FACTOR * peakRate * (Math.max(0, silentMs) + MARGIN_MS) / 1000);
     }
 
-    /** The addition alone never makes the gap too large. */
-    public OffsetGap widenedBy(long offsets) {
-        return isTooLarge() ? this : new OffsetGap(knownEnd, size + Math.min(offsets, SIZE_MAX - size), estimated);
-    }
-
     /** Also leaves room for the records that follow the gap. */
     public boolean isTooLarge() {
         return size > SIZE_MAX || knownEnd > Long.MAX_VALUE - 2 * SIZE_MAX;

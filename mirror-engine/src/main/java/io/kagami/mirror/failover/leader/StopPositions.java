@@ -6,7 +6,6 @@ import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.copy.align.core.CopyBack;
 import io.kagami.mirror.copy.leader.LedPartition;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.loop.Stages;
@@ -45,9 +44,7 @@ public final class StopPositions {
                         resumed || fromSource ? sourceId() : NO_SOURCE,
                         id.topicId(),
                         id.partition(),
-                        mirror.cluster().supports(Feature.LAST_COPY)
-                                ? position.withStartOffset(log.startOffset())
-                                : position);
+                        position.withStartOffset(log.startOffset()));
     }
 
     /** Reports the previous stop's position if this stop has stored none, unless its own may have been lost. */

@@ -4,7 +4,6 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.role.TopicRole.Refill;
 import io.kagami.mirror.failover.restore.core.RefillProgress;
@@ -91,9 +90,7 @@ public final class Restores implements Steps<Restores.Next> {
     @Override
     public CompletionStage<Next> run(Next next, BooleanSupplier current) {
         List<LocalTopic> topics = mirror.cluster().topicsOf(mirror.name()).stream()
-                .filter(topic -> topic.role().refill() == Refill.RECOPY
-                        ? mirror.cluster().supports(Feature.ROLE_RULES)
-                        : topic.role().refill() != Refill.NONE)
+                .filter(topic -> topic.role().refill() != Refill.NONE)
                 .toList();
         firstSeenMs.keySet().retainAll(new HashSet<>(topics));
         unfinished.keySet().retainAll(firstSeenMs.keySet());

@@ -1,7 +1,6 @@
 package io.kagami.mirror.failover.stop;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.failover.stop.core.Ties;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -42,9 +41,6 @@ record DrainTies(MirrorContext mirror, PartitionLeaders leaders, Syncs syncs) {
 
     /** A topic whose leader does not respond can be in any transaction. */
     private CompletableFuture<List<Set<String>>> byTransactions(List<String> names, List<String> complete) {
-        if (!mirror.cluster().supports(Feature.UNDO)) {
-            return CompletableFuture.completedFuture(List.of());
-        }
         return producers(names)
                 .thenCompose(all -> all.isPresent()
                         ? CompletableFuture.completedFuture(shared(all.get()))
@@ -79,8 +75,9 @@ record DrainTies(MirrorContext mirror, PartitionLeaders leaders, Syncs syncs) {
     private List<Set<String>> byApplications(List<String> names) {
         Map<String, Set<String>> inputs = new TreeMap<>();
         for (String topic : names) {
-            syncs.groupsOf(List.of(topic)).forEach(group -> inputs.computeIfAbsent(group, any -> new HashSet<>())
-                    .add(topic));
+            syncs.groupsOf(List.of(topic))
+                    .forEach(group -> inputs.computeIfAbsent(group, any -> new HashSet<>())
+                            .add(topic));
         }
         Map<String, Set<String>> applications = new TreeMap<>();
         for (String topic : names.stream().filter(StreamsTopics::isChangelog).toList()) {

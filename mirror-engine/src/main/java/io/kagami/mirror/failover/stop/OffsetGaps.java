@@ -4,7 +4,6 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.copy.lag.LagMemory;
 import io.kagami.mirror.copy.lag.core.LagSample;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
@@ -122,17 +121,12 @@ public final class OffsetGaps {
 
         double rate(MirrorPartition id) {
             double own = lags.sample(id).peakRate();
-            return highestRate < 0 ? -1 : lags.peakRateMax(own < 0 ? highestRate : own);
+            return highestRate < 0 ? -1 : own < 0 ? highestRate : own;
         }
 
         long silentMs(MirrorPartition id) {
             LagSample sample = lags.sample(id);
             return sample.measuredAtMs() < 0 ? sourceSilentMs : lags.silentMs(sample);
-        }
-
-        /** What a checkpoint that was lost in a power failure can have added to the source's end offset. */
-        long forgottenOffsets(MirrorPartition id) {
-            return reportedEnd(id) < 0 ? lags.lostOffsetsMax(lags.sample(id)) : 0;
         }
     }
 
@@ -144,17 +138,12 @@ public final class OffsetGaps {
         Map<String, List<Planned>> plans = new TreeMap<>();
         List<String> withoutEnd = new ArrayList<>();
         List<String> withoutRate = new ArrayList<>();
-        List<String> widened = new ArrayList<>();
         List<String> tooLarge = new ArrayList<>();
         for (LocalTopic topic : topics) {
             for (MirrorPartition id : mirror.partitionsOf(topic)) {
                 OffsetGap gap = size == OffsetGap.AUTO
                         ? OffsetGap.estimate(survey.knownEnd(id), survey.rate(id), survey.silentMs(id))
                         : new OffsetGap(survey.knownEnd(id), size, false);
-                if (survey.forgottenOffsets(id) > 0) {
-                    widened.add(name(id));
-                    gap = gap.widenedBy(survey.forgottenOffsets(id));
-                }
                 if (gap.estimated() && lags.sample(id).peakRate() < 0) {
                     withoutRate.add(name(id));
                 }
@@ -176,7 +165,6 @@ public final class OffsetGaps {
         }
         List<Notice> warnings = new ArrayList<>(TopicResults.naming(StatusCode.OFFSET_GAP_END_UNKNOWN, withoutEnd));
         warnings.addAll(TopicResults.naming(StatusCode.OFFSET_GAP_RATE_ASSUMED, withoutRate));
-        warnings.addAll(TopicResults.naming(StatusCode.OFFSET_GAP_WIDENED, widened));
         if (size == OffsetGap.AUTO && !topics.isEmpty()) {
             warnings.add(StatusCode.OFFSET_GAP_ESTIMATED.of());
         }
@@ -194,8 +182,7 @@ public final class OffsetGaps {
             for (MirrorPartition id : ids) {
                 OffsetGap gap = confirmed
                         ? OffsetGap.upTo(survey.sourceEnd(id))
-                        : OffsetGap.byDefault(survey.knownEnd(id), survey.rate(id), survey.silentMs(id))
-                                .widenedBy(survey.forgottenOffsets(id));
+                        : OffsetGap.byDefault(survey.knownEnd(id), survey.rate(id), survey.silentMs(id));
                 if (survey.sourceEnd(id) < 0) {
                     withoutEnd.add(name(id));
                 }
@@ -246,8 +233,7 @@ public final class OffsetGaps {
         return !options.drains()
                 && !options.hasOffsetGap()
                 && !options.permits().contains(Permit.NO_OFFSET_GAP)
-                && !Objects.equals(mirror.config().failover().offsetGap(), OffsetGap.NONE)
-                && mirror.cluster().supports(Feature.STORED_FAILOVER);
+                && !Objects.equals(mirror.config().failover().offsetGap(), OffsetGap.NONE);
     }
 
     /** Must be called within the review's stage, and before the stop is recorded. */

@@ -8,7 +8,6 @@ import io.kagami.mirror.copy.lag.LagMemory;
 import io.kagami.mirror.copy.start.LeftOutRanges;
 import io.kagami.mirror.copy.start.MissingTopics;
 import io.kagami.mirror.copy.start.core.StartOffsets;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.RetryPolicy;
@@ -457,12 +456,7 @@ public final class Receipts {
         RegistryNotices.afterFailover(mirror, topic, partitions.get(0).report().marks())
                 .ifPresent(differences::add);
         ReceiptGroups groups = groups(offsets);
-        ReceiptDraft draft = new ReceiptDraft(
-                mirror.name(),
-                source.pinned(),
-                groups,
-                differences,
-                mirror.cluster().supports(Feature.RECEIPT_CODES));
+        ReceiptDraft draft = new ReceiptDraft(mirror.name(), source.pinned(), groups, differences);
         return new Draft(
                 draft.ofStop(
                         topic,

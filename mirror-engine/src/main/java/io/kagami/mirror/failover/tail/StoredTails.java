@@ -1,7 +1,6 @@
 package io.kagami.mirror.failover.tail;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.FailoverStore.Table;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -81,9 +80,7 @@ final class StoredTails {
     CompletableFuture<Void> flush() {
         return inOrder.run(() -> {
             CompletableFuture<Void> written = CompletableFuture.completedFuture(null);
-            for (int rows = mirror.cluster().supports(Feature.SOURCE_TAIL) ? changed.size() : 0;
-                    rows > 0;
-                    rows -= ROWS_PER_WRITE) {
+            for (int rows = changed.size(); rows > 0; rows -= ROWS_PER_WRITE) {
                 written = written.thenCompose(before -> writeOldest());
             }
             return written;

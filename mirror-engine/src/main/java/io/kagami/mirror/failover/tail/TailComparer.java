@@ -4,7 +4,6 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.failover.tail.Tails.Reading;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.peer.MirrorPeers;
@@ -107,8 +106,7 @@ final class TailComparer {
     private boolean isComparable(Reading reading) {
         return reading.unknown() == null
                 && reading.startOffset() < reading.stableOffset()
-                && reading.key().partition() < reading.topic().partitions()
-                && mirror.cluster().supports(Feature.LAST_COPY);
+                && reading.key().partition() < reading.topic().partitions();
     }
 
     private Attempt last(Reading reading) {

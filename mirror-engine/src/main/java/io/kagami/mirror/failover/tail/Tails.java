@@ -1,7 +1,6 @@
 package io.kagami.mirror.failover.tail;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.failover.stop.Receipts;
 import io.kagami.mirror.peer.MirrorPeers;
 import io.kagami.mirror.peer.PushCalls.TailRange;
@@ -144,7 +143,7 @@ public final class Tails {
     /** The saved ranges, by partition. They are measured again, because the source may have given their offsets to other records. */
     public CompletableFuture<Map<Integer, TailRange>> saved(LocalTopic topic) {
         // A frozen cluster has none of the salvage files.
-        if (!mirror.cluster().supports(Feature.SOURCE_TAIL) || mirror.isFrozen()) {
+        if (mirror.isFrozen()) {
             return CompletableFuture.completedFuture(Map.of());
         }
         return stored.load().thenCompose(loaded -> {
@@ -202,9 +201,12 @@ public final class Tails {
         }
         List<String> names = topics.stream().map(LocalTopic::name).toList();
         List<Uuid> ids = topics.stream().map(LocalTopic::topicId).toList();
-        return stored.load().thenCompose(loaded -> source.metadata(names)).thenCompose(metadata -> source.mirrors()
-                .positions(ids)
-                .thenCompose(mirrors -> measure(topics, SourceCluster.userTopics(metadata), mirrors, forSalvage)));
+        return stored.load()
+                .thenCompose(loaded -> source.metadata(names))
+                .thenCompose(metadata -> source.mirrors()
+                        .positions(ids)
+                        .thenCompose(
+                                mirrors -> measure(topics, SourceCluster.userTopics(metadata), mirrors, forSalvage)));
     }
 
     private CompletableFuture<Map<String, List<Reading>>> measure(
@@ -234,11 +236,11 @@ public final class Tails {
         }
         removeIf(copiedBack::contains);
         return EndOffsets.read(source, keys.keySet())
-                .thenCompose(
-                        ends -> EndOffsets.readCommitted(source, keys.keySet(), OffsetQuery.LAST_STABLE.timestamp())
-                                .thenCompose(stable -> Tasks.all(keys.keySet().stream()
-                                        .map(key -> read(keys.get(key), key, ends.get(key), stable.get(key)))
-                                        .toList())))
+                .thenCompose(ends -> EndOffsets.readCommitted(
+                                source, keys.keySet(), OffsetQuery.LAST_STABLE.timestamp())
+                        .thenCompose(stable -> Tasks.all(keys.keySet().stream()
+                                .map(key -> read(keys.get(key), key, ends.get(key), stable.get(key)))
+                                .toList())))
                 .thenCompose(all -> comparer.compare(all, forSalvage))
                 .thenApply(all -> {
                     all.forEach(this::store);

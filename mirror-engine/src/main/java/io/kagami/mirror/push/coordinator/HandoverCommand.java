@@ -4,7 +4,6 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.role.Command;
 import io.kagami.mirror.core.role.Verdict;
@@ -61,9 +60,6 @@ final class HandoverCommand implements Runnable {
         operation.request().selection().topics().forEach(this::admit);
         List<String> names = open.stream().map(PushedTopic::name).toList();
         HandoverGroups groups = new HandoverGroups(peers, names, force);
-        if (!open.isEmpty() && !mirror.cluster().supports(Feature.COPY_BACK)) {
-            operation.warn(StatusCode.HANDOVER_RETAINS_NOTHING.of());
-        }
         Flow.attempt(() -> {
                     Runnable release = stages.claim(names, operation);
                     return check(groups)

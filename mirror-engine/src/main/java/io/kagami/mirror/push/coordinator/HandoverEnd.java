@@ -1,6 +1,5 @@
 package io.kagami.mirror.push.coordinator;
 
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.StoredOperation;
 import io.kagami.mirror.failover.core.ReceiptGroups;
@@ -92,8 +91,7 @@ record HandoverEnd(PushPeers peers, PushedTopic topic) {
      * disk in time. A compacted log must be retained as it is at one moment.
      */
     CompletableFuture<?> retainAhead(Runnable onProgress) {
-        boolean possible = peers.mirror().cluster().supports(Feature.COPY_BACK)
-                && !peers.mirror().compacted(topic.name());
+        boolean possible = !peers.mirror().compacted(topic.name());
         return peers.flow().each(possible ? topic.partitions() : List.<MirrorPartition>of(), COPIES_AT_ONCE, id -> {
             PushProgress progress = topic.push().partitions().get(id.partition());
             Range range =
@@ -162,12 +160,8 @@ record HandoverEnd(PushPeers peers, PushedTopic topic) {
                         && request.kind() == MirrorOperation.Kind.HANDOVER
                         && request.selection().permits().contains(Permit.FORCE)
                         && request.selection().topics().contains(topic.name()));
-        ReceiptDraft draft = new ReceiptDraft(
-                peers.mirror().name(),
-                peers.client().cluster().pinned(),
-                groups,
-                differences,
-                peers.mirror().cluster().supports(Feature.RECEIPT_CODES));
+        ReceiptDraft draft =
+                new ReceiptDraft(peers.mirror().name(), peers.client().cluster().pinned(), groups, differences);
         return draft.ofHandover(
                 topic,
                 topic.partitions().stream().map(this::endOffset).toList(),

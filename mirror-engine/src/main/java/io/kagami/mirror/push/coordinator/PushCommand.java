@@ -4,7 +4,6 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.StoredOperation;
 import io.kagami.mirror.core.TopicRequest;
@@ -224,10 +223,6 @@ final class PushCommand implements Runnable {
         } else if (rule != null) {
             // The mirror would not copy it back after the handover.
             throw new Halt(StatusCode.EXCLUDED_BY_RULE.of(rule));
-        } else if (local.role().isMirrored() && !mirror.cluster().supports(Feature.RELAY)) {
-            throw new Refused(
-                    Errors.UNSUPPORTED_VERSION.code(),
-                    "the push of a mirrored topic needs the same release on every node; finish the upgrade first");
         } else if (mirror.isBuffer() && request.permits().contains(Permit.RECREATE)) {
             throw new Halt(StatusCode.NOT_ON_BUFFER.of("push a topic again from its start"));
         }

@@ -4,7 +4,6 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.TopicOrigins;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.peer.PushCalls;
 import io.kagami.mirror.peer.PushCalls.HistoryStep;
@@ -433,10 +432,7 @@ final class PushPlan {
         }
         boolean suspect = mayRecreate
                 || HeldRecords.marked(peers.localConfigs(local.name())).any();
-        if (!obstacles.isEmpty()
-                || !suspect
-                || peers.mirror().compacted(local.name())
-                || !peers.mirror().cluster().supports(Feature.LAST_COPY)) {
+        if (!obstacles.isEmpty() || !suspect || peers.mirror().compacted(local.name())) {
             return completedFuture(obstacles);
         }
         List<MirrorPartition> ids = peers.mirror().partitionsOf(local).subList(0, logs.size());

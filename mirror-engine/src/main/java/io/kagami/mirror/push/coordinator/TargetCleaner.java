@@ -36,9 +36,8 @@ record TargetCleaner(PushPeers peers) {
                     Optional.of(
                             new Obstacle(
                                     "the topic must be compacted on both clusters, and the target's records with no longer min.compaction.lag.ms")));
-        } else if (!peers.mirror()
-                .cluster()
-                .supports(configs.last().compactionLagMs() > 0 ? Feature.FORMAT_11 : Feature.FILLERS)) {
+        } else if (configs.last().compactionLagMs() > 0
+                && !peers.mirror().cluster().supports(Feature.FORMAT_11)) {
             return completedFuture(Optional.of(new Obstacle("not all nodes are upgraded")));
         }
         return isKagami(brokers.get(0))

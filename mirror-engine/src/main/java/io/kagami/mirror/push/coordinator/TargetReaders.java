@@ -70,7 +70,7 @@ public final class TargetReaders {
                 .ofAll(group -> true, Set.of())
                 .thenCompose(members -> new SourceGroups(client.cluster(), client.flow(), query, listing)
                         .read()
-                        .thenAccept(listing::end)
+                        .thenRun(listing::end)
                         .thenApply(complete -> members));
         Pending.serve(batch, read, (members, topic) -> listing.readersOf(topic.name(), members));
     }
@@ -95,10 +95,11 @@ public final class TargetReaders {
         @Override
         public CompletionStage<Void> onGroups(Map<String, SourceGroups.Offsets> groups, long requestedAtMs) {
             groups.forEach((group, offsets) -> {
-                offsets.committed().forEach((at, found) -> byTopic.computeIfAbsent(at.topic(), any -> new HashMap<>())
-                        .put(
-                                new GroupPartition(group, at.partition()),
-                                new SavedOffset(found.offset(), found.storedMetadata())));
+                offsets.committed()
+                        .forEach((at, found) -> byTopic.computeIfAbsent(at.topic(), any -> new HashMap<>())
+                                .put(
+                                        new GroupPartition(group, at.partition()),
+                                        new SavedOffset(found.offset(), found.storedMetadata())));
                 if (!offsets.errors().isEmpty()) {
                     hidden.add(group);
                 }
@@ -121,16 +122,10 @@ public final class TargetReaders {
             problem = problem == null ? text : problem;
         }
 
-        void end(SourceGroups.Listing listing) {
+        void end() {
             if (problem != null) {
                 throw new Refused(Errors.COORDINATOR_NOT_AVAILABLE.code(), problem);
             }
-            // Share groups are not read during an upgrade.
-            listing.unsupported().forEach((group, type) -> {
-                if (type == SourceGroups.Unsupported.SHARE) {
-                    hidden.add(group);
-                }
-            });
         }
     }
 }

@@ -7,7 +7,6 @@ import io.kagami.mirror.copy.align.core.CopyBack;
 import io.kagami.mirror.copy.fetch.FlightBudget;
 import io.kagami.mirror.copy.leader.RemovalCounter;
 import io.kagami.mirror.core.Completeness;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.MirrorExecutor;
@@ -364,9 +363,6 @@ public final class PushLeader implements PushCalls {
     }
 
     private CompletionStage<KeptPrefix> retain(MirrorPartition id, Push push, KeptPrefix kept) {
-        if (!mirror.cluster().supports(Feature.FORMAT_8)) {
-            return completedFuture(kept);
-        }
         PushProgress progress = push.partitions().get(id.partition());
         LeaderLog log = context.log(id);
         long start = Math.min(log.view().startOffset(), progress.verifiedOffset());

@@ -4,7 +4,6 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.log.NotLocalException;
 import io.kagami.mirror.copy.leader.RemovalCounter;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.peer.PushCalls;
 import io.kagami.mirror.peer.PushCalls.BackupStep;
@@ -343,9 +342,6 @@ final class TargetSurvey {
 
     /** Derives an entry's mark from its file's last batch. Expired history gets a negative one, because it is in no stop's tail. */
     private ToLongFunction<BatchView> marks(EarlierSalvage earlier, boolean expired) {
-        if (!context.mirror().cluster().supports(Feature.LAST_COPY)) {
-            return last -> target.topicId().getLeastSignificantBits() ^ last.lastOffset();
-        }
         return expired ? last -> earlier.mark(last) | Long.MIN_VALUE : earlier::mark;
     }
 

@@ -303,10 +303,6 @@ public final class ConfigSync {
                 || SourcePolicy.suspension(destination).isPresent();
     }
 
-    private boolean storesSourcePolicy() {
-        return mirror.cluster().supports(Feature.SOURCE_POLICY);
-    }
-
     boolean isStartHeld(String topic) {
         return marked(topic).deleted();
     }
@@ -519,7 +515,7 @@ public final class ConfigSync {
                     new HashMap<>(mirror.offloadOverrides(topic, destination.overrides(), Optional.ofNullable(read)));
             if (read == null) {
                 changes.putAll(configs.last(topic).isEmpty() ? placeholders(destination) : Map.of());
-                changes.putAll(accept ? SourcePolicy.onRelease(destination, storesSourcePolicy()) : Map.of());
+                changes.putAll(accept ? SourcePolicy.onRelease(destination) : Map.of());
             } else if (!restoring || restored.remove(topic) || byOperator) {
                 changes.putAll(changesByInputs.computeIfAbsent(
                         new Comparison(destination.overrides(), read, restoring, accept), this::changes));
@@ -537,9 +533,7 @@ public final class ConfigSync {
 
         private Map<String, String> placeholders(DestinationConfigs destination) {
             Map<String, String> changes = new HashMap<>(RetentionRules.placeholders(destination));
-            if (!changes.isEmpty()
-                    && mirror.cluster().supports(Feature.LAST_COPY)
-                    && !destination.overrides().containsKey(RetentionRules.ACCEPTED)) {
+            if (!changes.isEmpty() && !destination.overrides().containsKey(RetentionRules.ACCEPTED)) {
                 changes.put(RetentionRules.ACCEPTED, RetentionRules.encodeAccepted(destination::value));
             }
             return changes;
@@ -549,10 +543,7 @@ public final class ConfigSync {
             DestinationConfigs destination = mirror.destinationConfigs(inputs.overrides());
             DestinationConfigs baseline = destination.baseline(inputs.restoring());
             DestinationConfigs synced = baseline.synced(inputs.source(), inputs.accept());
-            Map<String, String> wanted = new HashMap<>(
-                    mirror.cluster().supports(Feature.SUBSTITUTE_CONFIGS)
-                            ? SubstituteConfigs.synced(synced, inputs.source())
-                            : synced.overrides());
+            Map<String, String> wanted = new HashMap<>(SubstituteConfigs.synced(synced, inputs.source()));
             wanted.remove(RetentionRules.PLACEHOLDERS);
             // An operator has ended these holds while the topic was stopped.
             wanted.remove(RetentionRules.START_HELD, "false");
@@ -571,8 +562,7 @@ public final class ConfigSync {
 
         /** The source may be gone when the hold ends. */
         private Map<String, String> withSourcePolicy(Map<String, String> overrides, EffectiveConfigs read) {
-            String policy =
-                    storesSourcePolicy() ? SourcePolicy.toStore(mirror.destinationConfigs(overrides), read) : null;
+            String policy = SourcePolicy.toStore(mirror.destinationConfigs(overrides), read);
             Map<String, String> all = new HashMap<>(overrides);
             all.compute(RetentionRules.SOURCE_POLICY, (key, before) -> policy);
             return all;
@@ -585,7 +575,7 @@ public final class ConfigSync {
             if (unmarked.deleted()) {
                 markers.put(RetentionRules.START_HELD, "true");
             }
-            if (unmarked.compacted() && mirror.cluster().supports(Feature.LAST_COPY)) {
+            if (unmarked.compacted()) {
                 markers.put(RetentionRules.COMPACTION_HELD, "true");
             }
             return markers;

@@ -5,7 +5,6 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.TopicOrigins;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -170,7 +169,7 @@ public final class GroupConfigSync {
 
     /** The marks are stored, so that a failover names these groups without the source. */
     private CompletableFuture<Void> markDeadLetters(Set<String> read, Set<String> withQueue) {
-        if (read.isEmpty() || !mirror.cluster().supports(Feature.GROUP_PROTOCOLS)) {
+        if (read.isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
         Set<GroupFact> marks = new HashSet<>();

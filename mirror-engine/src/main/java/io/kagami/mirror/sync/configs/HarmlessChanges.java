@@ -3,7 +3,6 @@ package io.kagami.mirror.sync.configs;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.role.TopicRole.Refill;
 import io.kagami.mirror.loop.Stages;
@@ -73,8 +72,9 @@ final class HarmlessChanges {
         List<LocalTopic> topics = changes.stream().map(Change::topic).toList();
         List<SourceKey> keys = SourceKey.of(topics);
         // The source is read first, so that a log which keeps up has reached these end offsets.
-        return EndOffsets.read(source, keys).thenCompose(ends -> EndOffsets.readStarts(source, keys)
-                .thenCompose(starts -> review(changes, new SourceOffsets(starts, ends))));
+        return EndOffsets.read(source, keys)
+                .thenCompose(ends -> EndOffsets.readStarts(source, keys)
+                        .thenCompose(starts -> review(changes, new SourceOffsets(starts, ends))));
     }
 
     private CompletableFuture<List<String>> review(List<Change> changes, SourceOffsets offsets) {
@@ -83,13 +83,20 @@ final class HarmlessChanges {
                         changes.stream().map(change -> change.topic().name()).toList())
                 .thenCompose(statuses -> {
                     long deadlineMs = mirror.executor().elapsedMs() + COUNT_MS;
-                    return mirror.flow().each(changes, 1, change -> judge(
-                                    change, statuses.of(change.topic().name()), offsets, deadlineMs)
-                            .thenAccept(found -> {
-                                if (found && isCurrent(change.topic())) {
-                                    harmless.add(change.topic().name());
-                                }
-                            }));
+                    return mirror.flow()
+                            .each(
+                                    changes,
+                                    1,
+                                    change -> judge(
+                                                    change,
+                                                    statuses.of(change.topic().name()),
+                                                    offsets,
+                                                    deadlineMs)
+                                            .thenAccept(found -> {
+                                                if (found && isCurrent(change.topic())) {
+                                                    harmless.add(change.topic().name());
+                                                }
+                                            }));
                 })
                 .thenApply(judged -> harmless);
     }
@@ -140,8 +147,7 @@ final class HarmlessChanges {
 
     /** A count ends at the last stable offset. */
     private boolean isCountable(List<PartitionStatus> parts, List<Position> logs) {
-        return mirror.cluster().supports(Feature.LAST_COPY)
-                && parts.stream().allMatch(part -> part.openTransaction() < 0)
+        return parts.stream().allMatch(part -> part.openTransaction() < 0)
                 && logs.stream().mapToLong(Position::sizeInBytes).sum() <= COUNTED_BYTES_MAX;
     }
 

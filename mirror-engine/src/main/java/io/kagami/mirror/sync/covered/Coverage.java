@@ -1,7 +1,6 @@
 package io.kagami.mirror.sync.covered;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.packed.OffsetMap;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -112,18 +111,16 @@ public final class Coverage implements GroupSync.Listener {
      */
     @Override
     public void onSynced(Map<String, Long> syncedAtMs, boolean complete) {
-        if (mirror.cluster().supports(Feature.FAILOVER_OPTIONS)) {
-            waiting = waiting == null ? new Batch() : waiting;
-            waiting.offsets.putAll(reading);
-            waiting.anyComplete |= complete;
-            waiting.anyPartial |= !complete;
-            // Only rounds keep these times, and there are none until a group has an offset.
-            if (busy || !waiting.offsets.isEmpty() || !store.rounds().isEmpty()) {
-                long originMs = clock.getAsLong() - mirror.executor().elapsedMs();
-                syncedAtMs.forEach((name, atMs) -> mirror.cluster()
-                        .topic(name)
-                        .ifPresent(topic -> waiting.syncedAtMs.put(topic.topicId(), originMs + atMs)));
-            }
+        waiting = waiting == null ? new Batch() : waiting;
+        waiting.offsets.putAll(reading);
+        waiting.anyComplete |= complete;
+        waiting.anyPartial |= !complete;
+        // Only rounds keep these times, and there are none until a group has an offset.
+        if (busy || !waiting.offsets.isEmpty() || !store.rounds().isEmpty()) {
+            long originMs = clock.getAsLong() - mirror.executor().elapsedMs();
+            syncedAtMs.forEach((name, atMs) -> mirror.cluster()
+                    .topic(name)
+                    .ifPresent(topic -> waiting.syncedAtMs.put(topic.topicId(), originMs + atMs)));
         }
         reading.clear();
         forgottenAtMs.clear();

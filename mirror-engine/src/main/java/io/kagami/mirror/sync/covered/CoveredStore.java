@@ -2,7 +2,6 @@ package io.kagami.mirror.sync.covered;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.packed.Codec;
 import io.kagami.mirror.core.packed.OffsetMap;
 import io.kagami.mirror.loop.Flow;
@@ -304,9 +303,7 @@ public final class CoveredStore {
     private List<Write> takeOtherWrites() {
         List<Write> writes = new ArrayList<>();
         Set<Long> dropped = new TreeSet<>(storedRounds.keySet());
-        boolean storesAbsent = mirror.cluster().supports(Feature.ABSENT_PARTITIONS);
-        for (SyncRound whole : rounds.all()) {
-            SyncRound round = storesAbsent ? whole : whole.with(whole.ends(), Map.of());
+        for (SyncRound round : rounds.all()) {
             dropped.remove(round.id());
             if (!round.equals(storedRounds.put(round.id(), round))) {
                 writes.add(roundWrite(round.id(), () -> CoveredRows.bytes(round)));

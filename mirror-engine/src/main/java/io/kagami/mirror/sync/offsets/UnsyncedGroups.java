@@ -2,16 +2,13 @@ package io.kagami.mirror.sync.offsets;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.source.SourceGroups;
-import io.kagami.mirror.source.SourceGroups.Unsupported;
 import io.kagami.mirror.sync.core.GroupFact;
 import io.kagami.mirror.sync.core.GroupFact.AwaitsUpgrade;
 import io.kagami.mirror.sync.core.GroupFact.NoRoom;
-import io.kagami.mirror.sync.core.GroupFact.ShareRepeats;
 import io.kagami.mirror.sync.core.GroupFact.UnsyncedShare;
 import io.kagami.mirror.sync.core.GroupProblems;
 import io.kagami.protocol.Printable;
@@ -45,7 +42,8 @@ final class UnsyncedGroups {
     /** Their partitions are not mirroring, as during a pause. After a failover they would start at the log end. */
     private final Set<UnsyncedShare> shares = new HashSet<>();
 
-    private final Map<String, Unsupported> awaitingUpgrade = new HashMap<>();
+    /** The share groups that a release without their sync has seen, until a round has read all groups. They may consume any topic. */
+    private final Set<String> awaitingUpgrade = new HashSet<>();
 
     /** The facts about these groups that the store may have. */
     private final Set<GroupFact> written = new HashSet<>();
@@ -66,7 +64,9 @@ final class UnsyncedGroups {
         } else if (fact instanceof UnsyncedShare share) {
             shares.add(share);
         } else if (fact instanceof AwaitsUpgrade waiting) {
-            awaitingUpgrade.put(waiting.group(), waiting.share() ? Unsupported.SHARE : Unsupported.STREAMS);
+            if (waiting.share()) {
+                awaitingUpgrade.add(waiting.group());
+            }
         } else {
             return;
         }
@@ -128,7 +128,6 @@ final class UnsyncedGroups {
             awaitingUpgrade.clear();
         }
         shares.addAll(found);
-        awaitingUpgrade.putAll(listing.unsupported());
         scope.topics().forEach((topic, id) -> {
             if (!problems.hasAny(topic)) {
                 refused.remove(id);
@@ -147,45 +146,33 @@ final class UnsyncedGroups {
         refused.forEach((id, groups) -> groups.forEach(group -> facts.add(new NoRoom(group, id))));
         Collection<LocalTopic> topics = mirror.cluster().topicsOf(mirror.name());
         // This fact can go under any topic, but must not replace a count of repeats.
-        awaitingUpgrade.forEach((group, type) -> topics.stream()
+        awaitingUpgrade.forEach(group -> topics.stream()
                 .filter(topic -> topic.role().isMirrored() && synced.shareRepeats(group, topic.topicId()) == 0)
                 .findFirst()
-                .ifPresent(topic -> facts.add(new AwaitsUpgrade(group, topic.topicId(), type == Unsupported.SHARE))));
+                .ifPresent(topic -> facts.add(new AwaitsUpgrade(group, topic.topicId(), true))));
         return facts;
     }
 
-    /** Format 7 cannot delete a row, so its one fact is overwritten first. */
     private CompletableFuture<Void> dropAllBut(Set<GroupFact> kept) {
         List<SyncedOffsets.Key> obsolete = written.stream()
                 .filter(fact -> !kept.contains(fact) && synced.isStored(fact))
                 .map(GroupFact::key)
                 .toList();
-        return synced.put(obsolete.stream()
-                        .filter(SyncedOffsets.Key::isInFormat7)
-                        .map(key -> ShareRepeats.none(key.group(), key.topicId()))
-                        .toList())
-                .thenCompose(overwritten -> synced.remove(obsolete))
-                .thenRun(() -> written.retainAll(kept));
+        return synced.remove(obsolete).thenRun(() -> written.retainAll(kept));
     }
 
-    /**
-     * Names the share groups and streams groups that cannot continue. A streams group's offsets are synced during the
-     * upgrade. A share group may consume any topic, until a round after the upgrade has read all groups.
-     */
+    /** Names the share groups that cannot continue. */
     List<Notice> unsupported(Collection<String> topics) {
-        Map<String, Unsupported> groups = new HashMap<>(awaitingUpgrade);
-        if (!groups.isEmpty() && mirror.cluster().supports(Feature.GROUP_PROTOCOLS)) {
+        SortedSet<String> groups = new TreeSet<>(awaitingUpgrade);
+        if (!groups.isEmpty()) {
             List<Set<String>> withOffsets =
                     topics.stream().map(name -> synced.groupsOf(List.of(name))).toList();
-            groups.entrySet()
-                    .removeIf(each -> each.getValue() == Unsupported.STREAMS
-                            || withOffsets.stream().allMatch(ofTopic -> ofTopic.contains(each.getKey())));
+            groups.removeIf(group -> withOffsets.stream().allMatch(ofTopic -> ofTopic.contains(group)));
         }
         Set<Uuid> ids = shares.isEmpty() ? Set.of() : idsOf(topics);
-        shares.stream()
-                .filter(share -> ids.contains(share.topicId()))
-                .forEach(share -> groups.put(share.group(), Unsupported.SHARE));
-        return UnsupportedGroups.notices(groups, mirror.config().syncs().groups());
+        shares.stream().filter(share -> ids.contains(share.topicId())).forEach(share -> groups.add(share.group()));
+        groups.removeIf(group -> !mirror.config().syncs().groups().matches(group));
+        return groups.isEmpty() ? List.of() : List.of(StatusCode.SHARE_GROUPS.of(Texts.named(groups, Printable::of)));
     }
 
     List<Notice> refused(Collection<String> topics) {

@@ -26,7 +26,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
-import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -105,34 +104,6 @@ class ConfigAdmissionTest {
     }
 
     @Test
-    void theKeysOfTheCutAreRefusedUntilAllNodesAreUpgraded() {
-        ConfigAdmission mixed = new ConfigAdmission(credentials, feature -> false, false);
-        for (Map<String, String> change :
-                List.of(Map.of("failover.consistent", "false"), Map.of("failover.consistent.stall.ms", "60000"))) {
-            assertThat(admission.admit("m", stored, change, false).changes()).isEqualTo(change);
-            assertThatThrownBy(() -> mixed.admit("m", stored, change, false))
-                    .isInstanceOfSatisfying(Refused.class, refused -> assertThat(refused.errorCode())
-                            .isEqualTo(Errors.INVALID_CONFIG.code()));
-        }
-        assertThat(mixed.admit("m", stored, Map.of("throttle.rate", "100000"), false)
-                        .changes())
-                .hasSize(1);
-    }
-
-    @Test
-    void theStoredFailoverIsRefusedUntilAllNodesAreUpgraded() {
-        ConfigAdmission mixed = new ConfigAdmission(credentials, feature -> feature.metadataVersion() < 7, false);
-        for (Map<String, String> change :
-                List.of(Map.of("failover.mode", "covered"), Map.of("failover.offset.gap", "none"))) {
-            assertThat(admission.admit("m", stored, change, false).changes()).isEqualTo(change);
-            assertThatThrownBy(() -> mixed.admit("m", stored, change, false)).isInstanceOf(Refused.class);
-        }
-        assertThat(mixed.admit("m", stored, Map.of("failover.consistent", "true"), false)
-                        .changes())
-                .hasSize(1);
-    }
-
-    @Test
     void aFilterThatBeginsWithThePrefixIsRefusedUnlessItIsInParentheses() {
         for (String key : List.of("topics.include", "topics.exclude", "priority.topics", "kept.exempt")) {
             for (String value : List.of("a,eu.logs", "eu\\..*", "eu[.]logs")) {
@@ -156,9 +127,9 @@ class ConfigAdmissionTest {
     }
 
     @Test
-    void aPrefixIsRefusedUntilAllNodesAreUpgraded() {
-        ConfigAdmission mixed = new ConfigAdmission(credentials, feature -> feature.metadataVersion() < 8, false);
-        Map<String, String> change = Map.of("topics.prefix", "eu.");
+    void aNewKeyIsRefusedUntilAllNodesAreUpgraded() {
+        ConfigAdmission mixed = new ConfigAdmission(credentials, feature -> false, false);
+        Map<String, String> change = Map.of("topics.started", "orders.*");
         assertThat(admission.admit("m", stored, change, false).changes()).containsAllEntriesOf(change);
         assertThatThrownBy(() -> mixed.admit("m", stored, change, false)).isInstanceOf(Refused.class);
     }
@@ -342,13 +313,16 @@ class ConfigAdmissionTest {
     void oneRefusalNamesEveryBrokerSettingThatAPluginNeeds() {
         Map<String, String> plugin = Map.of(
                 "sasl.client.callback.handler.class", "a.Handler", JAAS, "a.Module required role=\"" + SECRET + "\";");
-        assertThatThrownBy(() -> alter(plugin)).hasMessageNotContaining(SECRET).satisfies(refusal -> assertThat(
-                        refusal.getMessage().lines())
-                .satisfiesExactly(
-                        line -> assertThat(line)
-                                .contains(
-                                        "a.Handler,a.Module", "mirror.sasl.allowed.classes", "mirror.sasl.plugin.path"),
-                        line -> assertThat(line).contains("role", "mirror.sasl.allowed.jaas.options")));
+        assertThatThrownBy(() -> alter(plugin))
+                .hasMessageNotContaining(SECRET)
+                .satisfies(refusal -> assertThat(refusal.getMessage().lines())
+                        .satisfiesExactly(
+                                line -> assertThat(line)
+                                        .contains(
+                                                "a.Handler,a.Module",
+                                                "mirror.sasl.allowed.classes",
+                                                "mirror.sasl.plugin.path"),
+                                line -> assertThat(line).contains("role", "mirror.sasl.allowed.jaas.options")));
     }
 
     @Test

@@ -12,7 +12,6 @@ import io.kagami.log.core.Removal;
 import io.kagami.mirror.MirrorFixture;
 import io.kagami.mirror.StubSource;
 import io.kagami.mirror.TemporaryLog;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Origin;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.cut.core.CutHold;
@@ -153,15 +152,6 @@ class RetentionGapsTest {
     }
 
     @Test
-    void aMistakeGetsNoEntryOfItsOwnDuringAnUpgrade() {
-        fixture.node.missingFeatures.add(Feature.LAST_COPY);
-        findMistake();
-        handle();
-
-        assertRestarted(5);
-    }
-
-    @Test
     void aStartPadsALogWithHeldRecords() {
         startWithHeldRecords();
         appends.add(LocalPartitions.Result.APPENDED);
@@ -207,16 +197,6 @@ class RetentionGapsTest {
 
         assertKept("retried", "retried");
         assertThat(fixture.ledger).isEmpty();
-    }
-
-    @Test
-    void aStartDuringAnUpgradePadsNothing() {
-        startWithHeldRecords();
-        fixture.node.missingFeatures.add(Feature.FAILOVER_OPTIONS);
-        handle();
-
-        assertKept();
-        assertThat(fixture.failureCodes()).containsExactly(StatusCode.RETENTION_GAP_KEPT);
     }
 
     @Test

@@ -12,7 +12,6 @@ import io.kagami.log.NotLocalException;
 import io.kagami.mirror.MirrorFixture;
 import io.kagami.mirror.TemporaryLog;
 import io.kagami.mirror.copy.align.core.CopyBack;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
@@ -185,14 +184,6 @@ class DeletionReviewTest {
                 .extracting(LedgerEntry::kind, LedgerEntry::lastOffset, entry -> entry.salvaged() != null)
                 .containsExactly(LedgerEntry.Kind.UNREAD_DELETED, 4L, salvages);
         assertThat(held).isEmpty();
-    }
-
-    @Test
-    void aMistakeHoldsTheTopicUntilAllNodesAreUpgraded() {
-        fixture.missingFeatures.add(Feature.LAST_COPY);
-        assertThat(reviewMistake()).isCompletedExceptionally();
-        assertThat(held).containsExactly("t");
-        assertThat(entries).isEmpty();
     }
 
     @ParameterizedTest

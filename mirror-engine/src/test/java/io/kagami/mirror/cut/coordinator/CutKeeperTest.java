@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.MirrorFixture;
 import io.kagami.mirror.core.Desired;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.role.TopicRole;
 import io.kagami.mirror.cut.coordinator.core.ProvenCut;
@@ -140,10 +139,6 @@ class CutKeeperTest {
 
     @Test
     void theObstacleIsTheLatestCauseAndTheStoredCutOutlastsIt() {
-        fixture.missingFeatures.add(Feature.FAILOVER_OPTIONS);
-        node.run(0);
-        node.assertObstacle(StatusCode.CUT_NEEDS_UPGRADE);
-        fixture.missingFeatures.clear();
         node.run(1_000);
         node.assertObstacle(StatusCode.CUT_DENIED);
         assertThat(keeper.isGone("t")).isFalse();

@@ -42,11 +42,9 @@ class StoredCutTest {
     private final ManualLoop loop = new ManualLoop();
     private final MemoryStore store = new MemoryStore();
     private final Map<String, LocalTopic> locals = new HashMap<>();
-    private boolean upgraded = true;
     private Bookmark bookmark;
-    private final LocalCluster cluster = Ports.port(
-            LocalCluster.class,
-            Map.of("supports", any -> upgraded, "topic", name -> Optional.ofNullable(locals.get((String) name[0]))));
+    private final LocalCluster cluster =
+            Ports.port(LocalCluster.class, Map.of("topic", name -> Optional.ofNullable(locals.get((String) name[0]))));
     private final StoredCut stored = loaded();
 
     private <T> T await(CompletableFuture<T> future) {
@@ -102,15 +100,11 @@ class StoredCutTest {
     }
 
     @Test
-    void theBookmarkWaitsForTheUpgradeAndCausesNoWrite() {
+    void theBookmarkCausesNoWrite() {
         Bookmark first = new Bookmark(
                 new Bookmark.Positions(ID, List.of(1L, 2L)), new Bookmark.Positions(new Uuid(3, 4), List.of(5L)));
         bookmark = first;
-        upgraded = false;
-        replace(true, 10);
-        assertThat(loaded().bookmark()).isEmpty();
-        upgraded = true;
-        replace(false, 11);
+        replace(true, 11);
         bookmark = new Bookmark(new Bookmark.Positions(ID, List.of(1L, 9L)), first.states());
         replace(false, 11);
         assertThat(loaded().bookmark()).contains(first);
@@ -168,20 +162,6 @@ class StoredCutTest {
             assertThat(cut.undiscoveredTopics()).containsExactly("new");
             assertThat(cut.producersWithOffsets()).containsExactly(7L);
         }
-    }
-
-    @Test
-    void duringAnUpgradeItHasOnlyTheEarlierRowsAndNoTopicThatIsBehind() {
-        upgraded = false;
-        assertThat(replace(true, Place.BEHIND, true)).isFalse();
-        assertThat(replace(true, Place.BEHIND, false)).isTrue();
-        assertThat(store.rows).containsOnlyKeys("h", "t/t");
-        assertThat(loaded().standing(local("t", 1, ID))).isEqualTo(TopicStanding.PLAIN);
-        assertThat(loaded().isNew(local("u", 1, ID))).isFalse();
-
-        upgraded = true;
-        replace(false, Place.BEHIND, false);
-        assertThat(store.rows).containsOnlyKeys("h", "t/t", "t/u", "s/u", "n", "p");
     }
 
     @Test

@@ -6,7 +6,6 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.MirrorFixture;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.role.TopicRole;
@@ -122,16 +121,8 @@ class HarmlessChangesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "true, -1, 67108864, true",
-        "false, -1, 1000, false",
-        "true, 0, 1000, false",
-        "true, -1, 67108865, false"
-    })
-    void compactionStaysHeldIfItsRemovalsCannotBeCounted(boolean upgraded, long open, long bytes, boolean expected) {
-        if (!upgraded) {
-            fixture.missingFeatures.add(Feature.LAST_COPY);
-        }
+    @CsvSource({"-1, 67108864, true", "0, 1000, false", "-1, 67108865, false"})
+    void compactionStaysHeldIfItsRemovalsCannotBeCounted(long open, long bytes, boolean expected) {
         openTransaction = open;
         log = new Position(0, 10, 10, 0, 0, bytes);
         assertThat(isHarmless(COMPACT)).isEqualTo(expected);

@@ -13,7 +13,6 @@ import io.kagami.broker.group.core.record.Footprint;
 import io.kagami.broker.group.core.record.ShareGroupRecord;
 import io.kagami.broker.group.core.record.ShareGroupRecord.Subscription;
 import io.kagami.broker.partition.shard.core.Allowance;
-import io.kagami.mirror.core.Feature;
 import io.kagami.protocol.LongNames;
 import io.kagami.protocol.Printable;
 import java.util.HashMap;
@@ -124,9 +123,6 @@ public final class ShareGroups {
     public ShareGroup orNew(String groupId) {
         if (groups.containsKey(groupId) || ofOtherType.test(groupId)) {
             return require(groupId);
-        }
-        if (!rules.image().brokers().supports(Feature.GROUP_PROTOCOLS)) {
-            throw new GroupRefusal(Errors.UNSUPPORTED_VERSION, "Share groups need all nodes to be upgraded.");
         }
         if (groups.size() >= groupsMax || !allowance.admits(Footprint.group(groupId), false)) {
             throw ConsumerGroups.noRoom();
@@ -323,13 +319,15 @@ public final class ShareGroups {
                 .setClientId(member.clientId())
                 .setClientHost(member.clientHost())
                 .setSubscribedTopicNames(List.copyOf(member.topics()));
-        assignment.of(memberId).forEach((topic, partitions) -> described
-                .assignment()
-                .topicPartitions()
-                .add(new ShareGroupDescribeResponseData.TopicPartitions()
-                        .setTopicId(topic.id())
-                        .setTopicName(topic.name())
-                        .setPartitions(partitions)));
+        assignment
+                .of(memberId)
+                .forEach((topic, partitions) -> described
+                        .assignment()
+                        .topicPartitions()
+                        .add(new ShareGroupDescribeResponseData.TopicPartitions()
+                                .setTopicId(topic.id())
+                                .setTopicName(topic.name())
+                                .setPartitions(partitions)));
         return described;
     }
 }

@@ -19,7 +19,6 @@ import io.kagami.broker.group.core.record.TaskKey;
 import io.kagami.broker.group.core.record.TaskKey.Role;
 import io.kagami.broker.group.core.streams.StreamsReports.Progress;
 import io.kagami.broker.partition.shard.core.Allowance;
-import io.kagami.mirror.core.Feature;
 import io.kagami.protocol.Printable;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -106,8 +105,10 @@ public final class StreamsGroups extends ReconciledGroups<StreamsGroup, StreamsD
     @Override
     protected Function<String, TaskKey> keysOf(StreamsGroup group) {
         Map<String, TaskKey> keys = new HashMap<>();
-        group.topology().subtopologies().forEach(each -> StreamsTopology.inputs(each)
-                .forEach(topic -> keys.putIfAbsent(topic, new TaskKey(Role.ACTIVE, each.subtopologyId()))));
+        group.topology()
+                .subtopologies()
+                .forEach(each -> StreamsTopology.inputs(each)
+                        .forEach(topic -> keys.putIfAbsent(topic, new TaskKey(Role.ACTIVE, each.subtopologyId()))));
         return keys::get;
     }
 
@@ -160,9 +161,6 @@ public final class StreamsGroups extends ReconciledGroups<StreamsGroup, StreamsD
         StreamsGroupHeartbeatRequestData request = beat.request();
         Outcome.Builder out = new Outcome.Builder(request.groupId(), nowMs);
         try {
-            if (!rules.image().brokers().supports(Feature.GROUP_PROTOCOLS)) {
-                throw new GroupRefusal(Errors.UNSUPPORTED_VERSION, "Streams groups need all nodes to be upgraded.");
-            }
             StreamsHeartbeatCheck.check(request);
             if (ofOtherType.test(request.groupId())) {
                 throw new GroupRefusal(
@@ -353,9 +351,10 @@ public final class StreamsGroups extends ReconciledGroups<StreamsGroup, StreamsD
     }
 
     private static List<TaskIds> taskIds(Map<TaskKey, Set<Integer>> tasks, Role role) {
-        return TaskKey.list(tasks, role, (id, partitions) -> new TaskIds()
-                .setSubtopologyId(id)
-                .setPartitions(partitions));
+        return TaskKey.list(
+                tasks,
+                role,
+                (id, partitions) -> new TaskIds().setSubtopologyId(id).setPartitions(partitions));
     }
 
     private List<StreamsGroupHeartbeatResponseData.Status> statuses(

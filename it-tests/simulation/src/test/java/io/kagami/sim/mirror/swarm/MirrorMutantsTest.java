@@ -177,11 +177,6 @@ class MirrorMutantsTest extends MutantSuite {
                             "proposing = true;",
                             "proposing = true; listener.stayed(step.effects());")),
             mutant(
-                    "state epochs are not compared",
-                    Invariant.MIRROR_STATES,
-                    Scenario.LATE_STATE_WRITE::run,
-                    never("broker/mirror/core/StateTable", "storedEpoch != expectedStateEpoch")),
-            mutant(
                     "a forbidden command succeeds",
                     Invariant.MIRROR_STATES,
                     swarm(Event.STOP, Event.PAUSE, Event.RESUME),

@@ -5,12 +5,9 @@ import static io.kagami.sim.mirror.Operator.ok;
 import io.kagami.broker.metadata.core.Mirroring;
 import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.metadata.core.PartitionImage;
-import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
-import io.kagami.protocol.MirrorMessages;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
-import io.kagami.protocol.PrivateApi;
 import io.kagami.sim.client.Admin;
 import io.kagami.sim.client.Client;
 import io.kagami.sim.client.RackReads;
@@ -175,18 +172,6 @@ enum Scenario {
         world.run(10_000);
         world.applications.retry(world.operator::describe);
     }),
-    LATE_STATE_WRITE(1, world -> {
-        mirrored(world, 1);
-        int stateEpoch = world.state("t0", 0).stateEpoch();
-        pause(world);
-        TopicImage topic = world.topic("t0");
-        var late = new MirrorMessages.StoredMirrorState(
-                topic.id(), 0, topic.partition(0).leaderEpoch(), stateEpoch, Phase.PAUSING.value(), -1, 0, null);
-        world.operator.send(
-                PrivateApi.WRITE_MIRROR_STATES,
-                new MirrorMessages.WriteMirrorStatesRequest(MirrorWorld.MIRROR, List.of(late)),
-                MirrorMessages.PartitionEpochsResponse.class);
-    }),
     REFETCH_DURING_APPEND(1, world -> {
         SourceLog log = mirrored(world, 1);
         world.run(3_000);
@@ -268,8 +253,9 @@ enum Scenario {
         SourceLog log = mirrored(world, 1);
         commit(world, log, 1);
         List<Node> stores = List.of(world.leader("__consumer_offsets", 0), world.leader(OwnTopics.MIRROR_STATE, 0));
-        followers(world).stream().filter(node -> !stores.contains(node)).forEach(node -> node.data()
-                .hang(DiskCall::changes));
+        followers(world).stream()
+                .filter(node -> !stores.contains(node))
+                .forEach(node -> node.data().hang(DiskCall::changes));
         world.source.produce(log, 3);
         world.run(500);
         world.source.groups.commit("g", "t0", 0, log.end, log.epoch);
@@ -350,14 +336,16 @@ enum Scenario {
         RackReads reads = readFrom(world, follower);
         follower.data().under("t0-0").hang(DiskCall::changes);
         electUncleanly(world, log);
-        world.await("the truncation", () -> follower.partitions()
-                .image()
-                .topics()
-                .get("t0")
-                .partition(0)
-                .mirroring()
-                .pending()
-                .containsKey(follower.id()));
+        world.await(
+                "the truncation",
+                () -> follower.partitions()
+                        .image()
+                        .topics()
+                        .get("t0")
+                        .partition(0)
+                        .mirroring()
+                        .pending()
+                        .containsKey(follower.id()));
         requireRedirect(world, reads, follower);
         follower.data().repair();
         awaitEqual(world);
@@ -376,8 +364,9 @@ enum Scenario {
                         .isEmpty(),
                 Invariant.PROGRESS,
                 () -> "The follower learns the high watermark only when its fetch times out");
-        world.world.nodes().stream().filter(node -> node != follower).forEach(node -> link(world, node, follower)
-                .cut());
+        world.world.nodes().stream()
+                .filter(node -> node != follower)
+                .forEach(node -> link(world, node, follower).cut());
         world.run(3_000);
         requireRedirect(world, reads, follower);
     }),
@@ -557,8 +546,10 @@ enum Scenario {
 
     private static void requireEqualReplicas(MirrorWorld world) {
         world.awaitEqual();
-        world.auditor.require(differences(world).isEmpty(), Invariant.CONSISTENCY, () -> differences(world)
-                .toString());
+        world.auditor.require(
+                differences(world).isEmpty(),
+                Invariant.CONSISTENCY,
+                () -> differences(world).toString());
     }
 
     private static List<String> differences(MirrorWorld world) {

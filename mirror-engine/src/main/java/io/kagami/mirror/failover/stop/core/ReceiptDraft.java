@@ -25,10 +25,8 @@ import java.util.Optional;
  * Builds the receipt of a stop or a handover from what the coordinator has read.
  *
  * @param sourceClusterId null if the mirror never reached its source
- * @param withCodes whether all nodes know the keys of format version 9
  */
-public record ReceiptDraft(
-        String mirror, String sourceClusterId, ReceiptGroups groups, List<Notice> differences, boolean withCodes) {
+public record ReceiptDraft(String mirror, String sourceClusterId, ReceiptGroups groups, List<Notice> differences) {
     private static final int PARTITIONS_NAMED = 20;
 
     /**
@@ -134,12 +132,10 @@ public record ReceiptDraft(
                 .toList();
     }
 
-    private List<Receipt.Difference> codes(List<Notice> notices) {
-        return withCodes
-                ? notices.stream()
-                        .map(notice -> new Receipt.Difference(notice.code(), Consequence.of(notice)))
-                        .toList()
-                : List.of();
+    private static List<Receipt.Difference> codes(List<Notice> notices) {
+        return notices.stream()
+                .map(notice -> new Receipt.Difference(notice.code(), Consequence.of(notice)))
+                .toList();
     }
 
     /** @param cutAtMs -1 if the log was truncated for a cut that was then missed, so that no time bounds the loss */
@@ -171,7 +167,7 @@ public record ReceiptDraft(
                 sourceClusterId != null,
                 remarks.isEmpty() ? null : String.join("; ", remarks),
                 part.leftOut());
-        return row.with(gap(row, part.gap(), marks.reservations()), withCodes ? part.truncated() : null);
+        return row.with(gap(row, part.gap(), marks.reservations()), part.truncated());
     }
 
     /** A log that ends below its gap has not got it. */

@@ -31,17 +31,13 @@ public final class SourcePolicy {
 
     /**
      * The config changes that must accompany the end of a hold. Empty if the source has every rule of the topic's policy.
-     *
-     * @param storesMarker whether every node knows {@link RetentionRules#SOURCE_POLICY}
      */
-    public static Map<String, String> onRelease(DestinationConfigs topic, boolean storesMarker) {
+    public static Map<String, String> onRelease(DestinationConfigs topic) {
         if (!isReplaced(topic)) {
             return Map.of();
         }
         String policy = String.join(",", remaining(topic));
-        return storesMarker
-                ? Map.of(POLICY, policy, SOURCE_POLICY, String.join(",", of(topic)))
-                : Map.of(POLICY, policy);
+        return Map.of(POLICY, policy, SOURCE_POLICY, String.join(",", of(topic)));
     }
 
     /**

@@ -58,16 +58,11 @@ public final class SubstituteConfigs {
 
     /**
      * The changes by which a topic keeps these present defaults after they have changed. The overrides of excluded keys are substitutes.
-     *
-     * @param storesMarker whether every node knows {@link RetentionRules#SUBSTITUTES}; otherwise excluded keys get no override
      */
     public static Map<String, String> keeping(
-            Map<String, String> defaults,
-            Map<String, String> overrides,
-            Predicate<String> excluded,
-            boolean storesMarker) {
+            Map<String, String> defaults, Map<String, String> overrides, Predicate<String> excluded) {
         Map<String, String> added = new TreeMap<>(defaults);
-        added.keySet().removeIf(key -> overrides.containsKey(key) || (excluded.test(key) && !storesMarker));
+        added.keySet().removeIf(overrides::containsKey);
         List<String> listed = of(overrides);
         List<String> extended = KEYS.stream()
                 .filter(key -> listed.contains(key) || (added.containsKey(key) && excluded.test(key)))

@@ -38,7 +38,7 @@ class ReceiptDraftTest {
     private static final Notice DAMAGE = StatusCode.DAMAGE_LOST.of(1, 2);
 
     private static ReceiptDraft draft(Notice... differences) {
-        return new ReceiptDraft("m", "source", ReceiptGroups.of(List.of()), List.of(differences), true);
+        return new ReceiptDraft("m", "source", ReceiptGroups.of(List.of()), List.of(differences));
     }
 
     private static LocalTopic topic(Permit... options) {
@@ -114,12 +114,6 @@ class ReceiptDraftTest {
                 .containsExactly(40L, 3L, 2_000L, null);
         assertThat(receipt.offsetsAgeMs()).isEqualTo(5);
         assertThat(ReceiptText.line(receipt)).contains("the lag was 3 ", "37 mirrored offsets truncated and salvaged");
-
-        Receipt duringUpgrade = new ReceiptDraft("m", "source", ReceiptGroups.of(List.of()), List.of(SHARE), false)
-                .ofStop(topic(Permit.CONSISTENT), NOW_MS, partitions, cut, 5L);
-        assertThat(duringUpgrade.partitions().get(0).truncated()).isNull();
-        assertThat(duringUpgrade.differenceCodes()).isEmpty();
-        assertThat(duringUpgrade.maySkip()).containsExactly(SHARE.code());
     }
 
     @ParameterizedTest

@@ -46,7 +46,7 @@ class SourcePolicyTest {
 
     private static DestinationConfigs release(Map<String, String> held) {
         Map<String, String> released = new HashMap<>(held);
-        released.putAll(SourcePolicy.onRelease(topic(held), true));
+        released.putAll(SourcePolicy.onRelease(topic(held)));
         released.putAll(Map.of(START_HELD, "false", COMPACTION_HELD, "false"));
         return topic(released);
     }
