@@ -9,7 +9,7 @@ import io.kagami.cli.shell.Completions;
 import io.kagami.cli.shell.Completions.Resource;
 import io.kagami.cli.shell.NameCache;
 import io.kagami.cli.view.Screen;
-import io.kagami.cli.wire.Refused;
+import io.kagami.protocol.client.blocking.Refused;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.Writer;

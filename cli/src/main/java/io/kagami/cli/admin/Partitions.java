@@ -1,8 +1,8 @@
 package io.kagami.cli.admin;
 
 import io.kagami.cli.view.Screen;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.client.admin.Result;
+import io.kagami.protocol.client.blocking.Wire;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;

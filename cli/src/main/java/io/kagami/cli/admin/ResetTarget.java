@@ -1,8 +1,8 @@
 package io.kagami.cli.admin;
 
-import io.kagami.cli.wire.Offsets;
-import io.kagami.cli.wire.Refused;
 import io.kagami.protocol.client.admin.OffsetQuery;
+import io.kagami.protocol.client.blocking.Offsets;
+import io.kagami.protocol.client.blocking.Refused;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.format.DateTimeFormatter;

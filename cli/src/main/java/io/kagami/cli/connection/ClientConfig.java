@@ -1,7 +1,7 @@
 package io.kagami.cli.connection;
 
-import io.kagami.cli.wire.Refused;
-import io.kagami.cli.wire.Secrets;
+import io.kagami.protocol.client.SecretInClear;
+import io.kagami.protocol.client.blocking.Refused;
 import io.kagami.protocol.config.ClientFile;
 import io.kagami.protocol.config.ConfigText;
 import io.kagami.protocol.config.KeyReview;
@@ -56,7 +56,7 @@ public final class ClientConfig {
 
     private static ClientConfig read(Path file, PrintWriter warnings, Predicate<String> relevant) {
         Set<String> known = SecurityKeys.names();
-        known.addAll(List.of("bootstrap.servers", "client.id", REQUEST_TIMEOUT, Secrets.ALLOW_PLAINTEXT));
+        known.addAll(List.of("bootstrap.servers", "client.id", REQUEST_TIMEOUT, SecretInClear.ALLOW_PLAINTEXT));
         ClientFile client =
                 new ClientFile(PropertiesSyntax.ofClient(TextFile.read(file), file.toString()), Map.of(), false);
         client.warnings().forEach(warning -> warnings.println("Warning: " + warning));
@@ -70,8 +70,8 @@ public final class ClientConfig {
             problems.add(REQUEST_TIMEOUT + " must be a number of milliseconds greater than 0, not '"
                     + ConfigText.escape(timeout) + "'");
         }
-        if (!keys.accepted().getOrDefault(Secrets.ALLOW_PLAINTEXT, "false").matches("true|false")) {
-            problems.add(Secrets.ALLOW_PLAINTEXT + " must be true or false");
+        if (!keys.accepted().getOrDefault(SecretInClear.ALLOW_PLAINTEXT, "false").matches("true|false")) {
+            problems.add(SecretInClear.ALLOW_PLAINTEXT + " must be true or false");
         }
         ClientSecurity security = ClientSecurity.PLAINTEXT;
         try {

@@ -1,10 +1,11 @@
 package io.kagami.cli.connection;
 
 import io.kagami.cli.shell.Words;
-import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Secrets;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.client.ClientOptions;
+import io.kagami.protocol.client.SecretInClear;
+import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.config.InvalidConfig;
 import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.status.SuggestedCommand;
@@ -195,7 +196,7 @@ public final class ConnectionOptions {
         Map<String, String> values = connection.config().values();
         long requestTimeoutMs = Long.parseLong(
                 values.getOrDefault(ClientConfig.REQUEST_TIMEOUT, String.valueOf(REQUEST_TIMEOUT.toMillis())));
-        boolean allowsPlaintext = Boolean.parseBoolean(values.get(Secrets.ALLOW_PLAINTEXT));
+        boolean allowsPlaintext = Boolean.parseBoolean(values.get(SecretInClear.ALLOW_PLAINTEXT));
         return new ClientOptions(
                         connection.servers(),
                         values.getOrDefault("client.id", "kagami-shell"),

@@ -1,9 +1,9 @@
 package io.kagami.cli.connection;
 
 import io.kagami.cli.shell.RetainedClient;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.client.ClientOptions;
 import io.kagami.protocol.client.ClusterClient;
+import io.kagami.protocol.client.blocking.Wire;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

@@ -1,8 +1,8 @@
 package io.kagami.cli.demo;
 
 import io.kagami.cli.demo.SourceWriter.Producer;
-import io.kagami.cli.wire.Offsets;
-import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.client.blocking.Offsets;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
 import java.nio.charset.StandardCharsets;

@@ -1,6 +1,6 @@
 package io.kagami.cli.demo;
 
-import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.client.blocking.Wire;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

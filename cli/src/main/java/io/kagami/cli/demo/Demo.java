@@ -1,6 +1,5 @@
 package io.kagami.cli.demo;
 
-import io.kagami.cli.connection.MirrorLogin;
 import io.kagami.cli.verify.Verification;
 import io.kagami.cli.verify.VerifyReport;
 import io.kagami.cli.verify.VerifyScope;
@@ -9,16 +8,17 @@ import io.kagami.cli.view.FindingLines;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.Table;
-import io.kagami.cli.wire.Offsets;
-import io.kagami.cli.wire.Refused;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.Transports;
 import io.kagami.protocol.client.ClientOptions;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.NettyClusterClient;
+import io.kagami.protocol.client.blocking.Offsets;
+import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.security.ClientSecurity;
+import io.kagami.protocol.security.MirrorLogin;
 import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.StatusCode;
 import io.netty.channel.EventLoopGroup;

@@ -1,11 +1,11 @@
 package io.kagami.cli.demo;
 
 import io.kagami.cli.connection.ClientConfig;
-import io.kagami.cli.connection.MirrorLogin;
 import io.kagami.cli.file.FileReason;
 import io.kagami.cli.file.StoreUpload;
 import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Screen;
+import io.kagami.protocol.security.MirrorLogin;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,13 +1,13 @@
 package io.kagami.cli.demo;
 
-import io.kagami.cli.connection.MirrorLogin;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.Table;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.client.blocking.Wire;
+import io.kagami.protocol.security.MirrorLogin;
 import io.kagami.protocol.status.CutStatus;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;

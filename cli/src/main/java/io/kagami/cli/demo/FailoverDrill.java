@@ -1,13 +1,13 @@
 package io.kagami.cli.demo;
 
 import io.kagami.cli.view.Numbers;
-import io.kagami.cli.wire.Groups;
-import io.kagami.cli.wire.Offsets;
-import io.kagami.cli.wire.Refused;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.client.blocking.Groups;
+import io.kagami.protocol.client.blocking.Offsets;
+import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.Codec;

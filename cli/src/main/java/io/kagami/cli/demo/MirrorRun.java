@@ -1,10 +1,7 @@
 package io.kagami.cli.demo;
 
-import io.kagami.cli.connection.MirrorLogin;
 import io.kagami.cli.view.MirrorProgress;
 import io.kagami.cli.view.Screen;
-import io.kagami.cli.wire.Refused;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
@@ -13,6 +10,9 @@ import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.client.blocking.Wire;
+import io.kagami.protocol.security.MirrorLogin;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

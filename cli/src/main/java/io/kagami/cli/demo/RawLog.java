@@ -1,7 +1,7 @@
 package io.kagami.cli.demo;
 
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.client.Connection;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.records.RecordBatches;
 import java.nio.ByteBuffer;
 import java.util.List;

@@ -1,8 +1,5 @@
 package io.kagami.cli.demo;
 
-import io.kagami.cli.wire.Offsets;
-import io.kagami.cli.wire.Refused;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.Node;
 import io.kagami.protocol.client.Reply;
@@ -12,6 +9,9 @@ import io.kagami.protocol.client.admin.LogCalls;
 import io.kagami.protocol.client.admin.Result;
 import io.kagami.protocol.client.admin.TopicCalls;
 import io.kagami.protocol.client.admin.TopicCalls.NewTopic;
+import io.kagami.protocol.client.blocking.Offsets;
+import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.records.RecordBatches;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;

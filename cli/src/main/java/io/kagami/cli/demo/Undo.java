@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kagami.cli.file.FileReason;
 import io.kagami.cli.view.Numbers;
-import io.kagami.cli.wire.Groups;
-import io.kagami.cli.wire.Offsets;
-import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.client.blocking.Groups;
+import io.kagami.protocol.client.blocking.Offsets;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
 import java.io.IOException;

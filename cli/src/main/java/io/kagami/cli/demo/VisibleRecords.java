@@ -1,9 +1,9 @@
 package io.kagami.cli.demo;
 
 import io.kagami.cli.view.Numbers;
-import io.kagami.cli.wire.Offsets;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.client.blocking.Offsets;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.RecordBatches;
 import io.kagami.protocol.records.RecordHeader;

@@ -1,6 +1,6 @@
 package io.kagami.cli.export;
 
-import io.kagami.cli.wire.Refused;
+import io.kagami.protocol.client.blocking.Refused;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;

@@ -1,9 +1,9 @@
 package io.kagami.cli.export;
 
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.client.admin.ConfigCalls;
 import io.kagami.protocol.client.admin.ConfigEntry;
 import io.kagami.protocol.client.admin.Result;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.status.CommandText;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,10 +1,10 @@
 package io.kagami.cli.export;
 
 import io.kagami.cli.wire.LeaderReader;
-import io.kagami.cli.wire.Refused;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.ClusterMetadata.PartitionInfo;
+import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.CommitFilter;
 import io.kagami.protocol.records.MalformedRecords;

@@ -1,8 +1,8 @@
 package io.kagami.cli.file;
 
 import io.kagami.cli.view.Screen;
-import io.kagami.cli.wire.Refused;
-import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.config.ClientFile;
 import io.kagami.protocol.config.KeyReview;
 import io.kagami.protocol.config.MirrorMakerFile;

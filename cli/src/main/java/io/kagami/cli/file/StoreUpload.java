@@ -1,7 +1,7 @@
 package io.kagami.cli.file;
 
-import io.kagami.cli.wire.Refused;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.client.blocking.Refused;
 import io.kagami.protocol.security.SecurityKeys;
 import java.io.IOException;
 import java.io.InputStream;

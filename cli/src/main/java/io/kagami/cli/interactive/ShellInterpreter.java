@@ -8,7 +8,7 @@ import io.kagami.cli.shell.Words;
 import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Keyboard;
 import io.kagami.cli.view.Screen;
-import io.kagami.cli.wire.Refused;
+import io.kagami.protocol.client.blocking.Refused;
 import java.io.BufferedReader;
 import java.io.UncheckedIOException;
 import java.time.Duration;

@@ -1,9 +1,6 @@
 package io.kagami.cli.move;
 
 import io.kagami.cli.move.Finding.Code;
-import io.kagami.cli.wire.Acls;
-import io.kagami.cli.wire.Refused;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclFilter;
@@ -16,6 +13,9 @@ import io.kagami.protocol.client.admin.Batches;
 import io.kagami.protocol.client.admin.MetadataCalls;
 import io.kagami.protocol.client.admin.Result;
 import io.kagami.protocol.client.admin.SecurityCalls;
+import io.kagami.protocol.client.blocking.Acls;
+import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.security.ClientName;
 import java.util.Collection;
 import java.util.List;

@@ -2,12 +2,12 @@ package io.kagami.cli.move;
 
 import io.kagami.cli.move.Finding.Code;
 import io.kagami.cli.view.TopicNotes;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.admin.Result;
 import io.kagami.protocol.client.admin.TopicCalls;
 import io.kagami.protocol.client.admin.TopicCalls.NewTopic;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Collection;

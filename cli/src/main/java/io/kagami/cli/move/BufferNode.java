@@ -1,17 +1,17 @@
 package io.kagami.cli.move;
 
 import io.kagami.cli.connection.Clusters;
-import io.kagami.cli.connection.MirrorLogin;
 import io.kagami.cli.file.FileReason;
 import io.kagami.cli.mirrors.action.OperationWait;
 import io.kagami.cli.view.Numbers;
-import io.kagami.cli.wire.Refused;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.client.ClientOptions;
+import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.command.EmbeddedNode;
 import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.security.ClientSecurity;
+import io.kagami.protocol.security.MirrorLogin;
 import io.kagami.protocol.security.SecurityKeys;
 import io.kagami.protocol.security.SecurityPolicy;
 import java.io.IOException;

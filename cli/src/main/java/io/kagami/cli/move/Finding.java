@@ -1,8 +1,8 @@
 package io.kagami.cli.move;
 
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.Notice;
 import java.util.ArrayList;

@@ -2,10 +2,10 @@ package io.kagami.cli.move;
 
 import io.kagami.cli.move.Finding.Code;
 import io.kagami.cli.move.Finding.Fix;
-import io.kagami.cli.wire.Offsets;
-import io.kagami.cli.wire.Refused;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.client.blocking.Offsets;
+import io.kagami.protocol.client.blocking.Refused;
 import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;

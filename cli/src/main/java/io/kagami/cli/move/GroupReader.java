@@ -1,7 +1,5 @@
 package io.kagami.cli.move;
 
-import io.kagami.cli.wire.Groups;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.client.admin.Batches;
 import io.kagami.protocol.client.admin.Endpoint;
@@ -10,6 +8,8 @@ import io.kagami.protocol.client.admin.GroupDescription;
 import io.kagami.protocol.client.admin.GroupOffsetCalls;
 import io.kagami.protocol.client.admin.GroupOffsetCalls.Fetched;
 import io.kagami.protocol.client.admin.Result;
+import io.kagami.protocol.client.blocking.Groups;
+import io.kagami.protocol.client.blocking.Wire;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;

@@ -6,7 +6,7 @@ import io.kagami.cli.option.MarkerOption;
 import io.kagami.cli.option.TimeoutConverter;
 import io.kagami.cli.option.TopicOptions;
 import io.kagami.cli.view.Screen;
-import io.kagami.cli.wire.Refused;
+import io.kagami.protocol.client.blocking.Refused;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;

@@ -2,7 +2,7 @@ package io.kagami.cli.move;
 
 import io.kagami.cli.file.FileReason;
 import io.kagami.cli.view.Json;
-import io.kagami.cli.wire.Refused;
+import io.kagami.protocol.client.blocking.Refused;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;

@@ -2,8 +2,6 @@ package io.kagami.cli.move;
 
 import io.kagami.cli.move.Finding.Code;
 import io.kagami.cli.move.MoveState.Written;
-import io.kagami.cli.wire.Offsets;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.TopicResult;
@@ -14,6 +12,8 @@ import io.kagami.protocol.client.admin.Batches;
 import io.kagami.protocol.client.admin.Endpoint;
 import io.kagami.protocol.client.admin.GroupCalls;
 import io.kagami.protocol.client.admin.TopicCalls.NewTopic;
+import io.kagami.protocol.client.blocking.Offsets;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;

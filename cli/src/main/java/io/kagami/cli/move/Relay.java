@@ -1,8 +1,6 @@
 package io.kagami.cli.move;
 
 import io.kagami.cli.wire.Ledger;
-import io.kagami.cli.wire.Refused;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.AlterClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.ApplyClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.ApplyClusterMirrorsResponse;
@@ -14,6 +12,8 @@ import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.Notice;

@@ -1,8 +1,8 @@
 package io.kagami.cli.move;
 
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.admin.Batches;
+import io.kagami.protocol.client.blocking.Wire;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

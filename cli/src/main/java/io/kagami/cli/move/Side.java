@@ -1,17 +1,17 @@
 package io.kagami.cli.move;
 
 import io.kagami.cli.connection.Clusters;
-import io.kagami.cli.connection.MirrorLogin;
 import io.kagami.cli.file.StoreUpload;
-import io.kagami.cli.wire.Offsets;
-import io.kagami.cli.wire.Refused;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.ClusterTopics;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.client.ClientOptions;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.admin.MetadataCalls;
 import io.kagami.protocol.client.admin.OffsetQuery;
+import io.kagami.protocol.client.blocking.Offsets;
+import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.client.blocking.Wire;
+import io.kagami.protocol.security.MirrorLogin;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;

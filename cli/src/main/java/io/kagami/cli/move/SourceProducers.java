@@ -1,9 +1,9 @@
 package io.kagami.cli.move;
 
-import io.kagami.cli.wire.Offsets;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.admin.LogCalls;
 import io.kagami.protocol.client.admin.OffsetQuery;
+import io.kagami.protocol.client.blocking.Offsets;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.RecordBatches;
 import io.kagami.protocol.use.LogTail;

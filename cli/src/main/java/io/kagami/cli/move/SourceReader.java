@@ -1,7 +1,7 @@
 package io.kagami.cli.move;
 
-import io.kagami.cli.wire.Offsets;
 import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.client.blocking.Offsets;
 import io.kagami.protocol.use.TopicUse;
 import io.kagami.protocol.use.TopicUse.Producers;
 import io.kagami.protocol.use.TopicUse.Writes;

@@ -1,14 +1,14 @@
 package io.kagami.cli.move;
 
 import io.kagami.cli.move.Finding.Code;
-import io.kagami.cli.wire.Offsets;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.admin.Batches;
 import io.kagami.protocol.client.admin.ConfigCalls;
 import io.kagami.protocol.client.admin.ConfigEntry;
 import io.kagami.protocol.client.admin.MetadataCalls;
 import io.kagami.protocol.client.admin.Result;
+import io.kagami.protocol.client.blocking.Offsets;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.CommitFilter;
 import io.kagami.protocol.records.RecordBatches;

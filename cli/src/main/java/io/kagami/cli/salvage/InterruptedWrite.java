@@ -3,7 +3,7 @@ package io.kagami.cli.salvage;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.wire.LeaderReader;
 import io.kagami.cli.wire.PartitionWriter.Position;
-import io.kagami.cli.wire.Refused;
+import io.kagami.protocol.client.blocking.Refused;
 import io.kagami.protocol.records.BatchView;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;

@@ -1,13 +1,13 @@
 package io.kagami.cli.salvage;
 
-import io.kagami.cli.wire.Refused;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.JournalPiece;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.ReadKeptRangeRequest;
 import io.kagami.protocol.MirrorMessages.ReadProduceJournalsResponse;
 import io.kagami.protocol.MirrorMessages.WriteProduceJournalRequest;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.client.blocking.Wire;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.time.Duration;

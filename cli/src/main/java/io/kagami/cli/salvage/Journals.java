@@ -1,7 +1,7 @@
 package io.kagami.cli.salvage;
 
 import io.kagami.cli.wire.PartitionWriter;
-import io.kagami.cli.wire.Refused;
+import io.kagami.protocol.client.blocking.Refused;
 import java.util.List;
 import java.util.Optional;
 

@@ -1,12 +1,12 @@
 package io.kagami.cli.salvage;
 
-import io.kagami.cli.wire.Refused;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.DescribeKeptRangesRequest;
 import io.kagami.protocol.MirrorMessages.DescribeKeptRangesResponse;
 import io.kagami.protocol.MirrorMessages.ReadKeptRangeRequest;
 import io.kagami.protocol.MirrorMessages.ReadKeptRangeResponse;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.MalformedRecords;
 import io.kagami.protocol.records.RecordBatches;

@@ -1,7 +1,7 @@
 package io.kagami.cli.salvage;
 
 import io.kagami.cli.wire.LeaderReader;
-import io.kagami.cli.wire.Refused;
+import io.kagami.protocol.client.blocking.Refused;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.CommitFilter;
 import io.kagami.protocol.records.MalformedRecords;

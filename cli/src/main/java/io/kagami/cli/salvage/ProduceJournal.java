@@ -1,7 +1,7 @@
 package io.kagami.cli.salvage;
 
 import io.kagami.cli.wire.PartitionWriter.Position;
-import io.kagami.cli.wire.Refused;
+import io.kagami.protocol.client.blocking.Refused;
 import io.kagami.protocol.records.RecordHeader;
 import io.kagami.protocol.records.RecordView;
 import java.nio.ByteBuffer;

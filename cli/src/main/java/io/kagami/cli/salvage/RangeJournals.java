@@ -2,7 +2,7 @@ package io.kagami.cli.salvage;
 
 import io.kagami.cli.wire.Ledger;
 import io.kagami.cli.wire.PartitionWriter;
-import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.status.ListedRange;
 import java.nio.file.Path;

@@ -1,8 +1,8 @@
 package io.kagami.cli.salvage;
 
 import io.kagami.cli.wire.Ledger;
-import io.kagami.cli.wire.Refused;
-import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.PlainBatches;

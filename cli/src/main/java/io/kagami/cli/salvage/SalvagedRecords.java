@@ -1,6 +1,6 @@
 package io.kagami.cli.salvage;
 
-import io.kagami.cli.wire.Refused;
+import io.kagami.protocol.client.blocking.Refused;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.MalformedRecords;
 import io.kagami.protocol.records.PlainBatches;

@@ -1,7 +1,7 @@
 package io.kagami.cli.shell;
 
 import io.kagami.cli.shell.Completions.Resource;
-import io.kagami.cli.wire.Refused;
+import io.kagami.protocol.client.blocking.Refused;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.List;

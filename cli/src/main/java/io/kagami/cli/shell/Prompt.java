@@ -2,7 +2,7 @@ package io.kagami.cli.shell;
 
 import io.kagami.cli.view.Keyboard;
 import io.kagami.cli.view.TerminalText;
-import io.kagami.cli.wire.Refused;
+import io.kagami.protocol.client.blocking.Refused;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;

@@ -1,9 +1,9 @@
 package io.kagami.cli.users;
 
 import io.kagami.cli.file.FileReason;
-import io.kagami.cli.wire.Refused;
 import io.kagami.protocol.JsonText;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.client.blocking.Refused;
 import io.kagami.protocol.config.TextFile;
 import io.kagami.protocol.security.ScramCredentials;
 import java.io.IOException;

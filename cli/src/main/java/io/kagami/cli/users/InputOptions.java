@@ -1,6 +1,6 @@
 package io.kagami.cli.users;
 
-import io.kagami.cli.wire.Refused;
+import io.kagami.protocol.client.blocking.Refused;
 import io.kagami.protocol.security.SourceUsers;
 import java.nio.file.Path;
 import java.util.Objects;

@@ -1,8 +1,8 @@
 package io.kagami.cli.users;
 
 import io.kagami.cli.file.FileReason;
-import io.kagami.cli.wire.Refused;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.client.blocking.Refused;
 import io.kagami.protocol.config.TextFile;
 import io.kagami.protocol.kraft.KafkaMetadataReader;
 import io.kagami.protocol.kraft.KafkaRecord.CredentialSet;

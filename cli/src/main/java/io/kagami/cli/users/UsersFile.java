@@ -5,8 +5,8 @@ import static io.kagami.cli.users.InputFile.textAt;
 
 import io.kagami.cli.file.FileReason;
 import io.kagami.cli.view.Json;
-import io.kagami.cli.wire.Refused;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.client.blocking.Refused;
 import io.kagami.protocol.security.SourceUsers;
 import io.kagami.protocol.security.SourceUsers.Extent;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.kagami.cli.users;
 
-import io.kagami.cli.wire.Refused;
+import io.kagami.protocol.client.blocking.Refused;
 import java.io.StringReader;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -4,8 +4,8 @@ import static io.kagami.cli.users.InputFile.at;
 import static io.kagami.cli.users.InputFile.textAt;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.kagami.cli.wire.Refused;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.client.blocking.Refused;
 import io.kagami.protocol.security.ScramCredentials;
 import io.kagami.protocol.security.SourceUsers;
 import io.kagami.protocol.security.SourceUsers.Extent;

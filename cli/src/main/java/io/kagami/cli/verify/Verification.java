@@ -2,8 +2,6 @@ package io.kagami.cli.verify;
 
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.wire.Ledger;
-import io.kagami.cli.wire.Refused;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
@@ -18,6 +16,8 @@ import io.kagami.protocol.PrivateMessage;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.ClusterMetadata.PartitionInfo;
 import io.kagami.protocol.client.Reply;
+import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.codec.PrivateMessages;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.status.FindingKind;

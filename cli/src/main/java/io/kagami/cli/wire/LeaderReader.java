@@ -6,6 +6,8 @@ import io.kagami.protocol.client.admin.LogCalls;
 import io.kagami.protocol.client.admin.OffsetCalls;
 import io.kagami.protocol.client.admin.OffsetQuery;
 import io.kagami.protocol.client.admin.Result;
+import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.RecordBatches;
 import java.nio.ByteBuffer;

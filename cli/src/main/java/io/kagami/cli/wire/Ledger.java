@@ -9,6 +9,8 @@ import io.kagami.protocol.MirrorMessages.LedgerEntryState;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerResponse;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.ledger.LedgerJson;
 import io.kagami.protocol.ledger.Receipt;
 import java.util.ArrayList;

@@ -6,6 +6,8 @@ import io.kagami.protocol.client.Reply;
 import io.kagami.protocol.client.UnsupportedApi;
 import io.kagami.protocol.client.admin.LogCalls;
 import io.kagami.protocol.client.admin.Result;
+import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.records.RecordBatches;

@@ -22,9 +22,6 @@ public final class Secrets {
     /** Stands for the value that the broker has. */
     public static final String STORED = "${stored}";
 
-    /** The key of a client file that lets a command send secrets unencrypted. */
-    public static final String ALLOW_PLAINTEXT = "allow.plaintext";
-
     private static final Pattern SECRET_KEY =
             Pattern.compile("(password|passphrase|secret|keystore\\.key|key\\.pem|user\\.info)$");
     private static final Pattern SECRET_OPTION = Pattern.compile(

@@ -3,6 +3,7 @@ package io.kagami.cli.wire;
 import io.kagami.protocol.MirrorMessages.MirrorListing;
 import io.kagami.protocol.MirrorResource;
 import io.kagami.protocol.client.admin.ConfigCalls;
+import io.kagami.protocol.client.blocking.Wire;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.cli.FakeCluster;
 import io.kagami.cli.shell.Words;
-import io.kagami.cli.wire.Refused;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.client.ClientOptions;
+import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.status.CommandText;
 import java.io.IOException;
 import java.io.PrintWriter;

@@ -3,13 +3,13 @@ package io.kagami.cli.demo;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.cli.ShellOutput;
-import io.kagami.cli.wire.Offsets;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.JsonText;
 import io.kagami.protocol.Transports;
 import io.kagami.protocol.client.ClientOptions;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.NettyClusterClient;
+import io.kagami.protocol.client.blocking.Offsets;
+import io.kagami.protocol.client.blocking.Wire;
 import io.netty.channel.EventLoopGroup;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

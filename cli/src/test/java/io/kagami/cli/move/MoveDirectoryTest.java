@@ -3,11 +3,11 @@ package io.kagami.cli.move;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kagami.cli.wire.Refused;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclResource;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.Node;
+import io.kagami.protocol.client.blocking.Refused;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

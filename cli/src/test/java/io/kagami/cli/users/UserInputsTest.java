@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.cli.ShellRun;
 import io.kagami.cli.view.Json;
-import io.kagami.cli.wire.Refused;
 import io.kagami.protocol.MirrorMessages.ImportUsersRequest;
 import io.kagami.protocol.MirrorMessages.ImportUsersResponse;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.client.blocking.Refused;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.security.ScramCredentials;

@@ -1,7 +1,7 @@
 package io.kagami.it.bench;
 
 import io.kagami.cli.demo.ForkedKafka;
-import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.client.blocking.Wire;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;

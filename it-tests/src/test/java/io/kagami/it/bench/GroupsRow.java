@@ -1,7 +1,6 @@
 package io.kagami.it.bench;
 
 import io.kagami.cli.demo.ForkedKafka;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
@@ -10,6 +9,7 @@ import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerResponse;
 import io.kagami.protocol.MirrorResource;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.client.blocking.Wire;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

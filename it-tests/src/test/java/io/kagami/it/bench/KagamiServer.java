@@ -1,6 +1,5 @@
 package io.kagami.it.bench;
 
-import io.kagami.cli.wire.Wire;
 import io.kagami.it.support.Checkout;
 import io.kagami.it.support.Ports;
 import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
@@ -10,6 +9,7 @@ import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.Transports;
 import io.kagami.protocol.client.ClientOptions;
 import io.kagami.protocol.client.NettyClusterClient;
+import io.kagami.protocol.client.blocking.Wire;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,10 +1,10 @@
 package io.kagami.it.bench;
 
-import io.kagami.cli.wire.Wire;
 import io.kagami.it.support.Fill;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.client.blocking.Wire;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

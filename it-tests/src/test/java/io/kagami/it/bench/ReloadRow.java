@@ -1,9 +1,9 @@
 package io.kagami.it.bench;
 
 import io.kagami.cli.demo.ForkedKafka;
-import io.kagami.cli.wire.Refused;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.client.Reply;
+import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.client.blocking.Wire;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;

@@ -1,11 +1,11 @@
 package io.kagami.it.bench;
 
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorMessages.ScrubRequest;
 import io.kagami.protocol.MirrorMessages.ScrubResponse;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.status.NodeScrub;
 import java.io.IOException;
 import java.nio.ByteBuffer;

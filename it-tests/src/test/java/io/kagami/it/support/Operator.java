@@ -3,7 +3,6 @@ package io.kagami.it.support;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.cli.wire.Ledger;
-import io.kagami.cli.wire.Wire;
 import io.kagami.it.support.security.ClientProperties;
 import io.kagami.protocol.MirrorMessages.Body;
 import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
@@ -20,6 +19,7 @@ import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.Transports;
 import io.kagami.protocol.client.ClientOptions;
 import io.kagami.protocol.client.NettyClusterClient;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.security.ClientSecurity;
 import io.kagami.protocol.security.SecurityPolicy;
 import io.netty.channel.EventLoopGroup;

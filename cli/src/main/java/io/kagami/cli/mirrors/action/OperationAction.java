@@ -2,10 +2,10 @@ package io.kagami.cli.mirrors.action;
 
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.view.Screen;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.status.MirrorOperation;
 import java.util.List;
 

@@ -1,8 +1,5 @@
 package io.kagami.cli.mirrors.action;
 
-import io.kagami.cli.wire.Refused;
-import io.kagami.cli.wire.Unanswered;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.MirrorMessages.DescribeMirrorOperationsRequest;
 import io.kagami.protocol.MirrorMessages.DescribeMirrorOperationsResponse;
@@ -10,6 +7,9 @@ import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.client.Node;
+import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.client.blocking.Unanswered;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.status.MirrorOperation;

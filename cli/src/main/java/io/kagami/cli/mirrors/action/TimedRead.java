@@ -1,7 +1,7 @@
 package io.kagami.cli.mirrors.action;
 
-import io.kagami.cli.wire.Refused;
-import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.platform.Tasks;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;

@@ -1,8 +1,8 @@
 package io.kagami.cli.mirrors.action;
 
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.client.blocking.Wire;
 import java.io.PrintWriter;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;

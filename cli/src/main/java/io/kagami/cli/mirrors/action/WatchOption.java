@@ -2,7 +2,7 @@ package io.kagami.cli.mirrors.action;
 
 import io.kagami.cli.mirrors.report.MirrorRows;
 import io.kagami.cli.option.TopicOptions;
-import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.client.blocking.Wire;
 import java.util.List;
 import java.util.function.Predicate;
 import picocli.CommandLine.Option;

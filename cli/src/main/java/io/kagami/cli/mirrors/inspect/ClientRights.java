@@ -1,11 +1,11 @@
 package io.kagami.cli.mirrors.inspect;
 
-import io.kagami.cli.wire.Groups;
-import io.kagami.cli.wire.Refused;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.client.admin.MetadataCalls;
 import io.kagami.protocol.client.admin.SecurityCalls;
+import io.kagami.protocol.client.blocking.Groups;
+import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.client.blocking.Wire;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

@@ -1,14 +1,14 @@
 package io.kagami.cli.mirrors.inspect;
 
 import io.kagami.cli.view.Numbers;
-import io.kagami.cli.wire.Refused;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.PlannedTopic;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.client.admin.LogCalls;
 import io.kagami.protocol.client.admin.Result;
+import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.StatusCode;
 import java.util.HashMap;

@@ -7,7 +7,7 @@ import io.kagami.cli.option.TopicOptions;
 import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.TerminalText;
-import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.KeptItem;
 import io.kagami.protocol.status.KeptItem.Cause;

@@ -1,10 +1,10 @@
 package io.kagami.cli.mirrors.manage;
 
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.ApplyClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.ConfigDiff;
 import io.kagami.protocol.MirrorMessages.MirrorDiff;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.client.blocking.Wire;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

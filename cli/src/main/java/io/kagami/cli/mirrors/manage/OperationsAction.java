@@ -7,7 +7,7 @@ import io.kagami.cli.mirrors.action.OperationWait;
 import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.Screen;
-import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.status.MirrorOperation;
 import java.util.List;
 import picocli.CommandLine.Command;

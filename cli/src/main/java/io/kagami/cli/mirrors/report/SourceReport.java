@@ -2,13 +2,13 @@ package io.kagami.cli.mirrors.report;
 
 import io.kagami.cli.view.NoticeJson;
 import io.kagami.cli.view.Screen;
-import io.kagami.cli.wire.Refused;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.PatternMatch;
 import io.kagami.protocol.MirrorMessages.SourceCheck;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.MirrorHealth;

@@ -1,8 +1,5 @@
-package io.kagami.cli.connection;
+package io.kagami.protocol.security;
 
-import io.kagami.protocol.security.ClientSecurity;
-import io.kagami.protocol.security.SecurityKeys;
-import io.kagami.protocol.security.SecurityPolicy;
 import java.util.Map;
 import java.util.TreeMap;
 

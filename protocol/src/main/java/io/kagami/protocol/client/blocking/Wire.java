@@ -1,4 +1,4 @@
-package io.kagami.cli.wire;
+package io.kagami.protocol.client.blocking;
 
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.Body;
@@ -230,7 +230,7 @@ public final class Wire implements AutoCloseable {
                         "The command would send a secret, but " + reason
                                 + ". Nothing was changed. Connect to a TLS listener, or to"
                                 + " a loopback address on a broker's host. If the network is encrypted in another way, add "
-                                + Secrets.ALLOW_PLAINTEXT + "=true to the file of --command-config.",
+                                + SecretInClear.ALLOW_PLAINTEXT + "=true to the file of --command-config.",
                         cause);
             }
             if (cause instanceof AnswerLost) {

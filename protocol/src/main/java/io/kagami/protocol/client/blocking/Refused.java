@@ -1,4 +1,4 @@
-package io.kagami.cli.wire;
+package io.kagami.protocol.client.blocking;
 
 /** A command could not be done: the message says what, where and what to do, and is all that the operator gets (exit code 1). */
 public class Refused extends RuntimeException {

@@ -1,4 +1,4 @@
-package io.kagami.cli.wire;
+package io.kagami.protocol.client.blocking;
 
 /** The server has the request and gave no answer: it may have done what was asked. */
 public final class Unanswered extends Refused {

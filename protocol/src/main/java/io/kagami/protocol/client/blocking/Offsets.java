@@ -1,4 +1,4 @@
-package io.kagami.cli.wire;
+package io.kagami.protocol.client.blocking;
 
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.admin.LogCalls;

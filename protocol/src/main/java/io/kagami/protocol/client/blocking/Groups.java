@@ -1,4 +1,4 @@
-package io.kagami.cli.wire;
+package io.kagami.protocol.client.blocking;
 
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.client.Node;
@@ -11,6 +11,7 @@ import io.kagami.protocol.client.admin.GroupOffsetCalls.Fetched;
 import io.kagami.protocol.client.admin.GroupOffsetCalls.Offset;
 import io.kagami.protocol.client.admin.Result;
 import io.kagami.protocol.client.admin.ShareGroupCalls;
+import io.kagami.protocol.platform.Tasks;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -20,7 +21,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.ApiException;
@@ -220,7 +220,7 @@ public final class Groups {
                     throw e;
                 }
             }
-            wire.await(new CompletableFuture<>().completeOnTimeout(group, COORDINATOR_PAUSE_MS, TimeUnit.MILLISECONDS));
+            wire.await(Tasks.completeOnTimeout(new CompletableFuture<>(), group, COORDINATOR_PAUSE_MS));
         }
     }
 }
