@@ -23,6 +23,7 @@ import io.kagami.broker.monitoring.metrics.ScrapeServer;
 import io.kagami.broker.monitoring.status.StatusPage;
 import io.kagami.broker.network.ConnectionLimits;
 import io.kagami.broker.network.ConnectionRate;
+import io.kagami.broker.network.Session;
 import io.kagami.broker.network.SocketOptions;
 import io.kagami.broker.network.SocketServer;
 import io.kagami.broker.network.api.Handler;
@@ -61,13 +62,20 @@ import io.kagami.log.LogStart;
 import io.kagami.log.ProducerMemory;
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.FileDisk;
+import io.kagami.protocol.ApiTable;
 import io.kagami.protocol.BuildInfo;
+import io.kagami.protocol.MirrorMessages.Body;
+import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.PrivateMessage;
+import io.kagami.protocol.Request;
+import io.kagami.protocol.codec.PrivateMessages;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.platform.SystemPlatform;
 import io.kagami.protocol.records.InflationLimit;
 import io.kagami.protocol.status.StatusCode;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.InetSocketAddress;
@@ -83,6 +91,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
+import org.apache.kafka.common.message.RequestHeaderData;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -168,17 +177,40 @@ public final class Broker implements AutoCloseable {
             UnaryOperator<Disk> dataDisk,
             Map<String, Map<String, String>> scramUsers)
             throws IOException {
-        Broker broker = new Broker(config, clock, fatal, dataDisk);
+        return new Broker(config, clock, fatal, dataDisk).startOrClose(scramUsers, true);
+    }
+
+    /** Starts a single node that binds none of its listeners. Only {@link #serve} reaches it. */
+    static Broker startUnbound(BrokerConfig config, BiConsumer<String, Throwable> fatal, UnaryOperator<Disk> dataDisk)
+            throws IOException {
+        return new Broker(config, Platform.current().wallClock(), fatal, dataDisk).startOrClose(Map.of(), false);
+    }
+
+    private Broker startOrClose(Map<String, Map<String, String>> scramUsers, boolean binds) throws IOException {
         try {
-            broker.start(scramUsers);
-            return broker;
+            start(scramUsers, binds);
+            return this;
         } catch (IOException | RuntimeException | Error e) {
-            broker.close();
+            close();
             throw e;
         }
     }
 
-    private void start(Map<String, Map<String, String>> scramUsers) throws IOException {
+    /** Serves a mirror request of this process, which has every right. */
+    CompletionStage<Body> serve(PrivateApi api, Body body) {
+        String listener = config.listeners().getFirst().name();
+        Request request = new Request(
+                ApiTable.find(api.key()),
+                new RequestHeaderData().setRequestApiKey(api.key()).setRequestApiVersion(api.latestVersion()),
+                PrivateMessages.request(api, body),
+                Unpooled.EMPTY_BUFFER,
+                Platform.nanoTime());
+        return apis.get()
+                .handle(request, new Session(bound.listeners().get(listener), listener))
+                .thenApply(response -> ((PrivateMessage) response).body());
+    }
+
+    private void start(Map<String, Map<String, String>> scramUsers, boolean binds) throws IOException {
         LOG.info("Kagami {}", BuildInfo.CURRENT.summary());
         config.warnings().forEach(LOG::warn);
         diskWatch = started.add(
@@ -192,7 +224,7 @@ public final class Broker implements AutoCloseable {
         diskWatch.bindTo(registry);
         security = started.add("security", new BrokerSecurity(config, this::currentImage, scramUsers, clock, registry));
         started.add("JVM meters", exposition);
-        listen();
+        listen(binds);
         health.notReady("opening the metadata in " + config.metadataDir());
         boolean metadataLost = MetadataDirectory.prepare(config);
         startNetwork();
@@ -386,7 +418,7 @@ public final class Broker implements AutoCloseable {
                 settled);
     }
 
-    private void listen() throws IOException {
+    private void listen(boolean binds) throws IOException {
         ConnectionLimits limits = new ConnectionLimits(BrokerOptions.connectionLimits(config.connections()));
         live.follow(now -> limits.set(BrokerOptions.connectionLimits(now.connections())));
         ConnectionRate rate = new ConnectionRate(config.connections().newPerSecond());
@@ -407,10 +439,10 @@ public final class Broker implements AutoCloseable {
                         meters));
         live.follow(now -> server.threads(now.networkThreads()));
         for (Listener each : config.listeners()) {
+            String host = each.address().host();
+            int port = each.address().port();
             bound.addListener(
-                    each.name(),
-                    server.bind(
-                            each.name(), each.address().host(), each.address().port()));
+                    each.name(), binds ? server.bind(each.name(), host, port) : new InetSocketAddress(host, port));
         }
         if (config.metricsListener() != null) {
             StatusPage page = started.add(

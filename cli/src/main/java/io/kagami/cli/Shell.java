@@ -76,7 +76,7 @@ public final class Shell implements Callable<Integer> {
                 .addSubcommand(new ServerOptions())
                 .addSubcommand(MirrorsCommand.commandLine(screen, clusters, List.of(arguments)));
         if (!hasChosenCommand(line, arguments)) {
-            line.addSubcommand(new MoveCommand(screen, clusters));
+            line.addSubcommand(new MoveCommand(screen));
         }
         if (!hasChosenCommand(line, arguments)) {
             AdminCommands.commandLines(screen, clusters, List.of(arguments)).forEach(line::addSubcommand);

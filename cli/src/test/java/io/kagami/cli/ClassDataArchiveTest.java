@@ -112,7 +112,8 @@ class ClassDataArchiveTest {
         environment.put("KAGAMI_JVM_OPTS", "-XX:-UseCompressedOops");
         assertThat(launch(command).result()).isEqualTo(first);
         environment.put("KAGAMI_JVM_OPTS", "-Xlog:class+load");
-        assertThat(launch(command).result().out()).contains("io.kagami.protocol.client.blocking.Wire source: shared objects file");
+        assertThat(launch(command).result().out())
+                .contains("io.kagami.protocol.client.blocking.Wire source: shared objects file");
     }
 
     @Test

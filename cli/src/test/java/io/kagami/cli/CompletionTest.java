@@ -52,10 +52,7 @@ class CompletionTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
             s                                                     | salvage
             e                                                     | exit
             salvage _                                             | list produce read

@@ -51,6 +51,7 @@ class LayeringTest {
 
     /** The engine's packages from top to bottom, each with its subpackages. The empty name is the root. Imports only go down, or to a core. */
     private static final List<String> ENGINE_LAYERS = List.of(
+            "move",
             "runtime",
             "inspect",
             "kept",
@@ -127,7 +128,7 @@ class LayeringTest {
             "io.kagami.protocol.security..*",
             "io.kagami.mirror.credentials..*",
             "io.kagami.broker.(tools.adopt|security.auth|monitoring)..*",
-            "io.kagami.broker.(Main|InProcessNode|tools.AddScramCommand|LoggingSetupLoop|ShutdownLoop)");
+            "io.kagami.broker.(Main|tools.AddScramCommand|LoggingSetupLoop|ShutdownLoop)");
 
     private static final String NOT_SIMULATED = String.join(
             "|",

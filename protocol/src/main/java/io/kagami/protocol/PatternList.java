@@ -2,10 +2,32 @@ package io.kagami.protocol;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
 
-/** Splits comma-separated lists of names and regular expressions. */
+/** Comma-separated lists of names and regular expressions. */
 public final class PatternList {
+    private static final Pattern NAME = Pattern.compile("[a-zA-Z0-9._-]+");
+
     private PatternList() {}
+
+    public static boolean isName(String word) {
+        return NAME.matcher(word).matches();
+    }
+
+    /**
+     * A name matches only itself, and any other word is a pattern for the whole name. The words must be those of this process's own user, because a
+     * pattern can take unbounded time.
+     *
+     * @throws java.util.regex.PatternSyntaxException if a word is neither
+     */
+    public static Predicate<String> anyOf(List<String> words) {
+        List<Pattern> patterns = words.stream()
+                .map(word -> Pattern.compile(word, isName(word) ? Pattern.LITERAL : 0))
+                .toList();
+        return name ->
+                patterns.stream().anyMatch(pattern -> pattern.matcher(name).matches());
+    }
 
     /** Splits at commas, except escaped ones and those inside a repeat such as {1,3} or a character class. Entries are stripped and may be empty. */
     public static List<String> split(String text) {

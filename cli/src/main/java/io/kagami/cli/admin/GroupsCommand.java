@@ -224,6 +224,6 @@ abstract class GroupsCommand extends AdminCommand {
             offsets.forEach((partition, offset) -> rows.add(
                     new Row(described, partition, offset.offset(), ends.getOrDefault(partition, -1L), offset.lag())));
         });
-        return rows;
+        return List.copyOf(rows);
     }
 }

@@ -144,11 +144,12 @@ final class GrowCommand extends AdminCommand {
     private static void reassign(Wire wire, Map<TopicPartition, List<Integer>> plan) {
         AlterPartitionReassignmentsResponseData response = wire.callAny(ReassignmentCalls.begin(plan));
         wire.check(response.errorCode(), response.errorMessage(), "Cannot add replicas");
-        response.responses().forEach(topic -> topic.partitions()
-                .forEach(each -> wire.check(
-                        each.errorCode(),
-                        each.errorMessage(),
-                        "Cannot add replicas to " + topic.name() + "-" + each.partitionIndex())));
+        response.responses()
+                .forEach(topic -> topic.partitions()
+                        .forEach(each -> wire.check(
+                                each.errorCode(),
+                                each.errorMessage(),
+                                "Cannot add replicas to " + topic.name() + "-" + each.partitionIndex())));
     }
 
     /** Asks every broker, because one that has yet to apply the reassignments would report none. */

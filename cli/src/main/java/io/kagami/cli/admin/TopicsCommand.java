@@ -150,10 +150,11 @@ abstract class TopicsCommand extends AdminCommand {
     static Map<TopicPartition, String[]> mirrors(Wire wire, ClusterMetadata metadata) {
         Map<TopicPartition, String[]> mirrors = new HashMap<>();
         for (MirrorDescription mirror : describeMirrors(wire, metadata)) {
-            mirror.topics().forEach(topic -> topic.partitions()
-                    .forEach(p -> mirrors.put(
-                            new TopicPartition(topic.topic(), p.partition()),
-                            new String[] {mirror.mirror(), p.state()})));
+            mirror.topics()
+                    .forEach(topic -> topic.partitions()
+                            .forEach(p -> mirrors.put(
+                                    new TopicPartition(topic.topic(), p.partition()),
+                                    new String[] {mirror.mirror(), p.state()})));
         }
         return mirrors;
     }

@@ -157,9 +157,11 @@ final class UsersCommand implements Runnable {
             if (json) {
                 screen.out().println(Json.write(jsonOf(user, mechanisms)));
             }
-            existing.stream().filter(name -> !mechanisms.contains(name)).forEach(name -> screen.err()
-                    .println("Warning: the " + name
-                            + " credential keeps its password. Omit --mechanism to replace both."));
+            existing.stream()
+                    .filter(name -> !mechanisms.contains(name))
+                    .forEach(name -> screen.err()
+                            .println("Warning: the " + name
+                                    + " credential keeps its password. Omit --mechanism to replace both."));
         }
 
         private String askPassword(boolean exists) {

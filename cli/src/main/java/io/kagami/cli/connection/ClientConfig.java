@@ -70,7 +70,9 @@ public final class ClientConfig {
             problems.add(REQUEST_TIMEOUT + " must be a number of milliseconds greater than 0, not '"
                     + ConfigText.escape(timeout) + "'");
         }
-        if (!keys.accepted().getOrDefault(SecretInClear.ALLOW_PLAINTEXT, "false").matches("true|false")) {
+        if (!keys.accepted()
+                .getOrDefault(SecretInClear.ALLOW_PLAINTEXT, "false")
+                .matches("true|false")) {
             problems.add(SecretInClear.ALLOW_PLAINTEXT + " must be true or false");
         }
         ClientSecurity security = ClientSecurity.PLAINTEXT;

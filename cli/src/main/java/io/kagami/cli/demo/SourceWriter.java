@@ -135,11 +135,13 @@ final class SourceWriter {
 
     private void stored(CompletableFuture<Reply> answer) {
         wire.read(answer, reply -> {
-            ((ProduceResponseData) reply.body()).responses().forEach(topic -> topic.partitionResponses()
-                    .forEach(partition -> wire.check(
-                            partition.errorCode(),
-                            partition.errorMessage(),
-                            "Cannot write to " + topic.name() + "-" + partition.index())));
+            ((ProduceResponseData) reply.body())
+                    .responses()
+                    .forEach(topic -> topic.partitionResponses()
+                            .forEach(partition -> wire.check(
+                                    partition.errorCode(),
+                                    partition.errorMessage(),
+                                    "Cannot write to " + topic.name() + "-" + partition.index())));
             return null;
         });
     }
@@ -254,11 +256,15 @@ final class SourceWriter {
         int coordinator = coordinator(GROUP, group);
         retry(
                 "commit for group " + group,
-                () -> ask(coordinator, commit, TXN_OFFSETS_MAX, reply -> ((TxnOffsetCommitResponseData) reply.body())
-                        .topics().stream()
-                                .flatMap(result -> result.partitions().stream())
-                                .map(result -> Errors.forCode(result.errorCode()))
-                                .reduce(Errors.NONE, SourceWriter::firstError)));
+                () -> ask(
+                        coordinator,
+                        commit,
+                        TXN_OFFSETS_MAX,
+                        reply -> ((TxnOffsetCommitResponseData) reply.body())
+                                .topics().stream()
+                                        .flatMap(result -> result.partitions().stream())
+                                        .map(result -> Errors.forCode(result.errorCode()))
+                                        .reduce(Errors.NONE, SourceWriter::firstError)));
     }
 
     /** Moves the start of a partition's log. */

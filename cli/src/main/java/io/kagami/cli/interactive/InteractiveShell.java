@@ -82,7 +82,9 @@ final class InteractiveShell {
                             "History is not saved: you have no home directory of your own. Set KAGAMI_HISTORY to a file, or to off.");
         }
         return new CommandHistory(
-                file.isEmpty() || file.equals("off") ? null : Path.of(file), commands, failure -> screen.err()
+                file.isEmpty() || file.equals("off") ? null : Path.of(file),
+                commands,
+                failure -> screen.err()
                         .println(TerminalText.escape("History is not saved: " + file + ": " + FileReason.of(failure)
                                 + ". Set KAGAMI_HISTORY to another file, or to off.")));
     }

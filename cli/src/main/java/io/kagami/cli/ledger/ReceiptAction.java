@@ -145,8 +145,9 @@ public final class ReceiptAction extends MirrorAction {
                 LedgerRows.offsetsAge(receipt)
                         .map(Printable::text)
                         .ifPresent((hasFixedLayout() ? screen.err() : screen.out())::println);
-                receipt.differences().forEach(text -> screen.out()
-                        .println(Printable.text(topic + " differs from the source: " + text)));
+                receipt.differences()
+                        .forEach(text ->
+                                screen.out().println(Printable.text(topic + " differs from the source: " + text)));
             });
             printNote(OFFSETS_LEGEND);
         }

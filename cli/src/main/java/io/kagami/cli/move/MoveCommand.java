@@ -1,16 +1,27 @@
 package io.kagami.cli.move;
 
 import io.kagami.cli.connection.ClientConfig;
-import io.kagami.cli.connection.Clusters;
+import io.kagami.cli.file.StoreUpload;
 import io.kagami.cli.option.MarkerOption;
 import io.kagami.cli.option.TimeoutConverter;
+import io.kagami.cli.option.TopicFilter;
 import io.kagami.cli.option.TopicOptions;
 import io.kagami.cli.view.Screen;
 import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.move.MoveRequest;
+import io.kagami.protocol.move.Mover;
+import io.kagami.protocol.move.Outcome;
+import io.kagami.protocol.move.Route;
+import io.kagami.protocol.move.Selection;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.Map;
+import java.util.Optional;
+import java.util.ServiceLoader;
+import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -18,7 +29,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code kagami move}: checks the options, and runs one {@link Move}. */
+/** {@code kagami move}: checks the options, and has the {@link Mover} run one request. */
 @Command(
         name = "move",
         mixinStandardHelpOptions = true,
@@ -108,11 +119,9 @@ public final class MoveCommand implements Callable<Integer> {
     private CommandSpec spec;
 
     private final Screen screen;
-    private final Clusters clusters;
 
-    public MoveCommand(Screen screen, Clusters clusters) {
+    public MoveCommand(Screen screen) {
         this.screen = screen;
-        this.clusters = clusters;
     }
 
     @Override
@@ -127,44 +136,80 @@ public final class MoveCommand implements Callable<Integer> {
         require(!acls || !noAcls, "--acls cannot be used with --no-acls");
         require(!force || finish || abandon, "--force requires --finish or --abandon");
         require(!startOver || !topics.topics().isEmpty(), "--start-over requires --topics");
-        Selection selection = new Selection(topics.topics(), topics.exclude());
-        selection.filter(spec);
-        boolean continues = abandon || startOver || (finish && topics.topics().isEmpty());
-        require(
-                !continues || dir == null || MoveDirectory.read(dir).exists(),
-                dir
-                        + " has no move; specify the directory that it was started with, or begin one with --from, --to and --topics");
-        MoveScreen view = new MoveScreen(screen, json, dir);
-        try (MoveDirectory directory = dryRun ? MoveDirectory.scratch() : MoveDirectory.lock(dir)) {
-            MoveState state = dir == null ? new MoveState() : MoveDirectory.read(dir);
-            if (!state.exists()) {
-                topics.requireTopics();
-            }
-            MoveRequest request = new MoveRequest(
-                    selection,
-                    each -> each.filter(spec),
-                    acls,
-                    noAcls,
-                    markers,
-                    dryRun,
-                    yes,
-                    finish,
-                    abandon,
-                    startOver,
-                    force,
-                    timeout.toMillis());
-            try (Side source = side("source", "--from", from, fromConfig, state.source());
-                    Side target = side("target", "--to", to, toConfig, state.target());
-                    Move move = new Move(request, source, target, directory, state, clusters, view)) {
-                return view.end(move.run());
-            }
+        TopicFilter.anyOf(
+                Stream.concat(topics.topics().stream(), topics.exclude().stream())
+                        .toList(),
+                spec);
+        Mover mover = ServiceLoader.load(Mover.class)
+                .findFirst()
+                .orElseThrow(() -> new IllegalStateException("the broker's jar is missing"));
+        MoveRequest request;
+        try {
+            request = request(Optional.ofNullable(dir).flatMap(mover::find));
         } catch (Refused e) {
-            return view.fail(e);
+            return MoveScreen.fail(screen, json, Outcome.error(e.getMessage()));
+        }
+        MoveScreen view = new MoveScreen(screen, json, request);
+        Thread onSignal = new Thread(
+                () -> {
+                    view.abort(
+                            !dryRun && mover.find(dir).isPresent()
+                                    ? "Interrupted. The same command continues the move."
+                                    : "Interrupted. Nothing was changed.");
+                    mover.interrupt();
+                },
+                "end-move");
+        Runtime.getRuntime().addShutdownHook(onSignal);
+        try {
+            return view.end(mover.run(request, view));
+        } finally {
+            if (!view.isAborted()) {
+                Runtime.getRuntime().removeShutdownHook(onSignal);
+            }
         }
     }
 
+    private MoveRequest request(Optional<Route> stored) {
+        boolean continues = abandon || startOver || (finish && topics.topics().isEmpty());
+        require(
+                !continues || dir == null || stored.isPresent(),
+                dir
+                        + " has no move; specify the directory that it was started with, or begin one with --from, --to and --topics");
+        if (stored.isEmpty()) {
+            topics.requireTopics();
+        }
+        Set<MoveRequest.Option> options = EnumSet.noneOf(MoveRequest.Option.class);
+        Map.of(
+                        MoveRequest.Option.ACLS, acls,
+                        MoveRequest.Option.NO_ACLS, noAcls,
+                        MoveRequest.Option.ACCEPT_MARKERS, markers.isAccepted(),
+                        MoveRequest.Option.DRY_RUN, dryRun,
+                        MoveRequest.Option.YES, yes,
+                        MoveRequest.Option.FINISH, finish,
+                        MoveRequest.Option.ABANDON, abandon,
+                        MoveRequest.Option.START_OVER, startOver,
+                        MoveRequest.Option.FORCE, force)
+                .forEach((option, given) -> {
+                    if (given) {
+                        options.add(option);
+                    }
+                });
+        return new MoveRequest(
+                dir,
+                client(
+                        "source",
+                        "--from",
+                        from,
+                        fromConfig,
+                        stored.map(Route::source).orElse(null)),
+                client("target", "--to", to, toConfig, stored.map(Route::target).orElse(null)),
+                new Selection(topics.topics(), topics.exclude()),
+                options,
+                timeout.toMillis());
+    }
+
     /** A stored client file is used only with its own servers, so that its credentials reach no other cluster. */
-    private Side side(String role, String option, String servers, Path file, MoveState.Cluster stored) {
+    private MoveRequest.Client client(String role, String option, String servers, Path file, Route.Cluster stored) {
         boolean known = stored != null && (servers == null || servers.equals(stored.servers()));
         Path path = file == null && known ? stored.file() : file;
         Map<String, String> config = ClientConfig.read(path, screen.err()).values();
@@ -174,7 +219,7 @@ public final class MoveCommand implements Callable<Integer> {
         }
         require(address != null, "the " + role + " is missing: specify " + option + " HOST:PORT");
         try {
-            return new Side(role, option, address, path, config, clusters);
+            return MoveRequest.Client.of(address, path, StoreUpload.inline(config));
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), option + ": " + e.getMessage(), e);
         }

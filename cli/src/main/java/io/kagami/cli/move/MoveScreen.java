@@ -1,7 +1,6 @@
 package io.kagami.cli.move;
 
 import io.kagami.cli.mirrors.action.Confirmation;
-import io.kagami.cli.move.Outcome.Users;
 import io.kagami.cli.view.Answer;
 import io.kagami.cli.view.Bar;
 import io.kagami.cli.view.ExitCode;
@@ -13,9 +12,18 @@ import io.kagami.cli.view.Table;
 import io.kagami.cli.view.TerminalText;
 import io.kagami.cli.view.TopicNotes;
 import io.kagami.protocol.Printable;
-import io.kagami.protocol.client.blocking.Refused;
 import io.kagami.protocol.command.Times;
 import io.kagami.protocol.ledger.Receipt;
+import io.kagami.protocol.move.Backlog;
+import io.kagami.protocol.move.Finding;
+import io.kagami.protocol.move.MoveRequest;
+import io.kagami.protocol.move.MoveView;
+import io.kagami.protocol.move.MoveView.Event;
+import io.kagami.protocol.move.MoveView.Question;
+import io.kagami.protocol.move.Outcome;
+import io.kagami.protocol.move.PlanSummary;
+import io.kagami.protocol.move.Users;
+import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.PushCost;
@@ -28,13 +36,15 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Everything that a move prints. With {@code --json}, only the result goes to standard output. Thread-safe. */
-final class MoveScreen {
+final class MoveScreen implements MoveView {
+    /** The exit code of a move that has caught up. Its applications must not start on the target yet. */
+    private static final int AWAITS_FINISH = 3;
+
     private static final String FINISH = "finish";
     private static final long LINE_EVERY_MS = 5_000;
     private static final int ROWS_MAX = 10;
@@ -45,35 +55,55 @@ final class MoveScreen {
     private final Screen screen;
     private final boolean json;
     private final Path dir;
+    private final String from;
+    private final String to;
     private final LivePanel panel;
     private String lastStatus = "";
     private long lastLineMs;
     private boolean aborted;
     private volatile boolean misspelled;
 
-    /** @param dir null in a dry run without one */
-    MoveScreen(Screen screen, boolean json, Path dir) {
+    MoveScreen(Screen screen, boolean json, MoveRequest request) {
         this.result = screen;
         this.screen = json ? Screen.plain(screen.err(), screen.err()) : screen;
         this.json = json;
-        this.dir = dir;
+        this.dir = request.dir();
+        this.from = request.source().servers();
+        this.to = request.target().servers();
         this.panel = new LivePanel(this.screen);
     }
 
     /** A pipe gets no prompt that waits for hours. */
-    boolean mayPrompt() {
+    @Override
+    public boolean mayPrompt() {
         return screen.keyboard() != null && screen.live();
     }
 
-    /** @throws Refused unless the operator agrees */
-    void confirm(String consequence, String question) {
+    @Override
+    public void confirm(Question question, List<String> topics) {
+        String named = Numbers.of(topics.size(), "topic") + " (" + TopicNotes.names(topics) + ")";
+        switch (question) {
+            case COPY -> confirm("Kafka cannot undo the writes to the target", "Copy to " + to + "?");
+            case START_OVER ->
+                confirm(
+                        "The deletion of a topic is permanent",
+                        "DELETE " + named + " on the target " + to + ", and copy again?");
+            case ABANDON ->
+                confirm(
+                        "An abandoned topic can only be copied again from its start",
+                        "Abandon the move of " + named + "?");
+        }
+    }
+
+    private void confirm(String consequence, String question) {
         Confirmation.requireTerminal(result, consequence);
         print(List.of(""));
         Confirmation.ask(result, consequence + ". " + question);
     }
 
     /** Completes with true when the operator has typed the word, and with false at the end of the input. */
-    CompletableFuture<Boolean> awaitFinish() {
+    @Override
+    public CompletableFuture<Boolean> awaitFinish() {
         return CompletableFuture.supplyAsync(
                 () -> {
                     for (String line = screen.keyboard().readLine("");
@@ -96,31 +126,30 @@ final class MoveScreen {
         lastStatus = "";
     }
 
-    void plan(MoveState.Cluster source, MoveState.Cluster target, Plan plan, int earlierTopics) {
-        Forecast forecast = plan.forecast();
-        PushCost cost = forecast.cost();
-        int partitions = forecast.topics().stream()
-                .mapToInt(topic -> topic.partitions().size())
-                .sum();
+    @Override
+    public void plan(PlanSummary plan, int earlierTopics) {
+        PushCost cost = plan.cost();
+        int partitions =
+                plan.topics().stream().mapToInt(PlanSummary.Topic::partitions).sum();
         Answer answer = new Answer(screen)
-                .verdict("Move " + Numbers.of(forecast.topics().size(), earlierTopics > 0 ? "more topic" : "topic")
-                        + " from " + source.servers() + " to " + target.servers())
+                .verdict("Move " + Numbers.of(plan.topics().size(), earlierTopics > 0 ? "more topic" : "topic")
+                        + " from " + from + " to " + to)
                 .fact("Data", Numbers.bytes(cost.bytes()) + " in " + Numbers.of(partitions, "partition"))
                 .fact(
                         "Time",
-                        "about " + Times.duration(Math.max(1_000, forecast.durationMs())) + " at "
-                                + Forecast.BYTES_PER_SECOND / 1_000_000 + " MB/s"
-                                + (forecast.roundTripMs() < FAR_MS
+                        "about " + Times.duration(Math.max(1_000, plan.durationMs())) + " at "
+                                + PlanSummary.BYTES_PER_SECOND / 1_000_000 + " MB/s"
+                                + (plan.roundTripMs() < FAR_MS
                                         ? ""
-                                        : " and " + forecast.roundTripMs() + " ms to the target")
+                                        : " and " + plan.roundTripMs() + " ms to the target")
                                 + ", while the applications run");
-        if (Forecast.unusedOffsetsMs(cost) >= 1_000 || cost.fillers() > 0) {
+        if (PlanSummary.unusedOffsetsMs(cost) >= 1_000 || cost.fillers() > 0) {
             answer.fact(
                     "Gaps",
                     "the target fills " + Numbers.count(cost.leading() + cost.holes() + cost.fillers())
                             + " offsets without a record, which takes about "
-                            + Times.duration(Math.max(1_000, Forecast.unusedOffsetsMs(cost))) + " of that time and "
-                            + Numbers.bytes(Forecast.unusedOffsetsBytes(cost)));
+                            + Times.duration(Math.max(1_000, PlanSummary.unusedOffsetsMs(cost))) + " of that time and "
+                            + Numbers.bytes(cost.writtenBytes() - cost.bytes()));
         }
         if (earlierTopics > 0) {
             answer.fact("Earlier", "the move has " + Numbers.of(earlierTopics, "topic") + " already");
@@ -138,7 +167,7 @@ final class MoveScreen {
         }
         answer.fact("Target", "keeps all copied records until the finish; nobody else may write to its topics");
         print(answer.lines(0));
-        if (!forecast.topics().isEmpty()) {
+        if (!plan.topics().isEmpty()) {
             print(List.of(""));
             print(table(plan));
         }
@@ -150,25 +179,23 @@ final class MoveScreen {
     }
 
     /** A terminal gets the largest topics. */
-    private List<String> table(Plan plan) {
-        List<SourceTopic> all = plan.forecast().topics();
-        Set<String> urgent = plan.forecast().urgentNames();
+    private List<String> table(PlanSummary plan) {
+        List<PlanSummary.Topic> all = plan.topics();
+        boolean ordered = !all.stream().allMatch(PlanSummary.Topic::copiedFirst);
         Table table = new Table("TOPIC", "PARTITIONS", "OFFSETS", "SIZE", "NOTE");
         all.stream()
-                .sorted(Comparator.comparingLong(SourceTopic::bytes).reversed())
+                .sorted(Comparator.comparingLong(topic -> -topic.cost().bytes()))
                 .limit(screen.live() ? ROWS_MAX : all.size())
-                .sorted(Comparator.comparing(SourceTopic::name))
+                .sorted(Comparator.comparing(PlanSummary.Topic::name))
                 .forEach(topic -> table.row(
                         topic.name(),
-                        topic.partitions().size(),
-                        Numbers.count(topic.offsets()),
-                        Numbers.bytes(topic.bytes()),
+                        topic.partitions(),
+                        Numbers.count(topic.cost().offsets()),
+                        Numbers.bytes(topic.cost().bytes()),
                         Stream.of(
-                                        plan.existing().contains(topic.name()) ? "exists on the target" : "",
-                                        topic.hasPolicy("compact") ? "compacted" : "",
-                                        urgent.contains(topic.name()) && urgent.size() < all.size()
-                                                ? "first, before it expires"
-                                                : "")
+                                        topic.existsOnTarget() ? "exists on the target" : "",
+                                        topic.compacted() ? "compacted" : "",
+                                        topic.copiedFirst() && ordered ? "first, before it expires" : "")
                                 .filter(note -> !note.isEmpty())
                                 .collect(Collectors.joining(", "))));
         return withRest(table, all.size());
@@ -182,22 +209,24 @@ final class MoveScreen {
         return lines;
     }
 
-    void copying(int topics, Progress.Reading reading, List<Finding> delays) {
-        double done = reading.bytes() == 0 ? 0 : Math.min(0.99, 1 - (double) reading.bytesLeft() / reading.bytes());
-        String figures = Numbers.bytes(reading.bytesLeft()) + " left"
-                + (reading.bytesPerSecond() > 0 ? ", " + Numbers.rate(reading.bytesPerSecond()) : "")
-                + (reading.remainingMs() > 0 ? ", about " + Times.duration(reading.remainingMs()) : "");
+    @Override
+    public void copying(int topics, Backlog backlog, List<Finding> delays) {
+        double done = backlog.bytes() == 0 ? 0 : Math.min(0.99, 1 - (double) backlog.bytesLeft() / backlog.bytes());
+        String figures = Numbers.bytes(backlog.bytesLeft()) + " left"
+                + (backlog.bytesPerSecond() > 0 ? ", " + Numbers.rate(backlog.bytesPerSecond()) : "")
+                + (backlog.remainingMs() > 0 ? ", about " + Times.duration(backlog.remainingMs()) : "");
         List<String> lines = new ArrayList<>(List.of(
                 "Copying " + Numbers.of(topics, "topic"),
                 "  " + Bar.of(done, BAR_WIDTH, screen.unicode()) + "  " + figures));
-        if (reading.leading() > 0) {
-            lines.add("  Filling " + Numbers.count(reading.leading()) + " offsets below the log start");
+        if (backlog.leading() > 0) {
+            lines.add("  Filling " + Numbers.count(backlog.leading()) + " offsets below the log start");
         }
         delays.forEach(delay -> lines.addAll(screen.fit("  " + delay.topic() + ": " + delay.text())));
         show("copying", lines, true);
     }
 
-    void caughtUp(int topics, Users users) {
+    @Override
+    public void caughtUp(int topics, Users users) {
         List<String> lines =
                 new ArrayList<>(screen.fit(hasCaughtUp(topics, users) + ", and keeps following the source."));
         // A countdown would erase what the operator is typing.
@@ -215,7 +244,8 @@ final class MoveScreen {
                 + (users.unstable().isEmpty() ? "" : " up to their open transactions");
     }
 
-    void awaiting(Users users) {
+    @Override
+    public void awaiting(Users users) {
         List<String> lines = new ArrayList<>(List.of(
                 users.isEmpty()
                         ? "Caught up. Confirming that the source is idle"
@@ -267,7 +297,29 @@ final class MoveScreen {
                 + (topic.getValue().isEmpty() ? "" : " (" + Printable.list(topic.getValue(), Printable::text, 3) + ")");
     }
 
-    void status(String text) {
+    @Override
+    public void tell(Event event, List<String> topics) {
+        String names = TopicNotes.names(topics);
+        switch (event) {
+            case CONTINUING -> say("Continuing the move from " + from + " to " + to + ".");
+            case PLANNING -> status("Planning the move of " + Numbers.of(topics.size(), "topic"));
+            case PREPARING -> status("Preparing the target");
+            case DELETING -> status("Deleting the target's copy of " + names);
+            case JOINED -> say("New on the source, and now part of the move: " + names);
+            case HANDING_OVER -> status("Comparing the rest, and setting the group offsets and configs");
+            case REOPENED ->
+                say("The source has received further records for " + names
+                        + ", which are copied now. Do not start the applications on the target yet.");
+            case ABANDONING -> status("Restoring the target's configs");
+        }
+    }
+
+    @Override
+    public void retrying(String reason) {
+        status("Retrying: " + reason);
+    }
+
+    private void status(String text) {
         show(text, screen.fit(text), false);
     }
 
@@ -277,7 +329,7 @@ final class MoveScreen {
      * @param progresses whether the lines have figures that change while the status stays
      */
     private synchronized void show(String status, List<String> lines, boolean progresses) {
-        boolean due = progresses && (screen.live() || Pauses.nowMs() - lastLineMs >= LINE_EVERY_MS);
+        boolean due = progresses && (screen.live() || Platform.nanoTime() / 1_000_000 - lastLineMs >= LINE_EVERY_MS);
         if (aborted || (status.equals(lastStatus) && !due)) {
             return;
         }
@@ -287,19 +339,24 @@ final class MoveScreen {
             print(lines);
         }
         lastStatus = status;
-        lastLineMs = Pauses.nowMs();
+        lastLineMs = Platform.nanoTime() / 1_000_000;
     }
 
-    void say(String text) {
+    private void say(String text) {
         print(screen.fit(text));
     }
 
-    synchronized void warn(List<Finding> warnings) {
+    @Override
+    public synchronized void warn(List<Finding> warnings) {
         printErrors(lines("Warning: ", warnings));
     }
 
     /** Prints the result, and returns the exit code. */
     synchronized int end(Outcome outcome) {
+        if (outcome.route() == null) {
+            panel.erase();
+            return aborted ? ExitCode.FAILED : fail(result, json, outcome);
+        }
         List<String> topics = outcome.topics();
         String named = Numbers.of(topics.size(), "topic");
         switch (outcome.state()) {
@@ -333,7 +390,11 @@ final class MoveScreen {
         if (json && !aborted) {
             result.out().println(Json.write(outcome.toJson()));
         }
-        return outcome.state().exitCode;
+        return switch (outcome.state()) {
+            case PLANNED, FINISHED, ABANDONED -> ExitCode.DONE;
+            case CAUGHT_UP -> AWAITS_FINISH;
+            case REFUSED, FAILED -> ExitCode.FAILED;
+        };
     }
 
     private void receipt(Outcome outcome) {
@@ -362,7 +423,7 @@ final class MoveScreen {
         Answer answer = new Answer(screen)
                 .verdict("Moved " + Numbers.of(receipts.size(), "topic") + ". Start "
                         + (outcome.errors().isEmpty() && outcome.unfinished().isEmpty() ? "the" : "their")
-                        + " applications on " + outcome.target().servers() + ".")
+                        + " applications on " + to + ".")
                 .fact("Records", "compared, and equal at the same offsets" + except(losses))
                 .fact("Groups", "continue at the offsets that they had on the source" + except(offsets))
                 .fact("Receipt", dir.resolve("receipt.json").toString());
@@ -379,7 +440,7 @@ final class MoveScreen {
                                 losses,
                                 offsets,
                                 outcome.warnings().stream()
-                                        .filter(warning -> Wording.remains(warning.code()))
+                                        .filter(Finding::remains)
                                         .toList())
                         .flatMap(List::stream)
                         .toList());
@@ -443,17 +504,23 @@ final class MoveScreen {
                         .line());
     }
 
-    /** Prints a failure that has no outcome, and returns the exit code. */
-    synchronized int fail(Refused failure) {
-        if (!aborted) {
-            panel.erase();
-            result.printError("kagami: " + failure.getMessage());
-            if (json) {
-                result.out()
-                        .println(Json.write(Outcome.error(failure.getMessage()).toJson()));
-            }
+    /** Prints the failure of a command that has not reached the copy, and returns the exit code. */
+    static int fail(Screen screen, boolean json, Outcome outcome) {
+        screen.printError("kagami: " + outcome.errors().getFirst().text());
+        if (json) {
+            screen.out().println(Json.write(outcome.toJson()));
         }
         return ExitCode.FAILED;
+    }
+
+    @Override
+    public void crash(String message) {
+        abort(message);
+        Runtime.getRuntime().halt(ExitCode.FAILED);
+    }
+
+    synchronized boolean isAborted() {
+        return aborted;
     }
 
     /** The last words before the process ends. What its other threads make of that is not printed. */
@@ -470,12 +537,12 @@ final class MoveScreen {
         write(screen.err(), lines);
     }
 
-    private void write(PrintWriter to, List<String> lines) {
+    private void write(PrintWriter out, List<String> lines) {
         if (!aborted && !lines.isEmpty()) {
             panel.erase();
             lastStatus = screen.live() ? "" : lastStatus;
-            lines.forEach(to::println);
-            to.flush();
+            lines.forEach(out::println);
+            out.flush();
         }
     }
 }

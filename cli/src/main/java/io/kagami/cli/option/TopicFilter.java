@@ -3,15 +3,12 @@ package io.kagami.cli.option;
 import io.kagami.protocol.PatternList;
 import java.util.List;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 
 /** Which topics an operator wants to see of those that the broker has sent: names as they are, anything else as a pattern for the whole name. */
 public final class TopicFilter {
-    private static final Pattern PLAIN_NAME = Pattern.compile("[a-zA-Z0-9._-]+");
-
     private TopicFilter() {}
 
     /** The entries of a repeatable, comma-separated option. A trailing comma adds none. */
@@ -23,17 +20,11 @@ public final class TopicFilter {
 
     /** @throws ParameterException when one of them is no pattern */
     public static Predicate<String> anyOf(List<String> words, CommandSpec spec) {
-        List<Pattern> patterns = words.stream().map(word -> pattern(word, spec)).toList();
-        return name ->
-                patterns.stream().anyMatch(pattern -> pattern.matcher(name).matches());
-    }
-
-    private static Pattern pattern(String word, CommandSpec spec) {
         try {
-            return PLAIN_NAME.matcher(word).matches() ? Pattern.compile(word, Pattern.LITERAL) : Pattern.compile(word);
+            return PatternList.anyOf(words);
         } catch (PatternSyntaxException e) {
             throw new ParameterException(
-                    spec.commandLine(), "\"" + word + "\" is not a valid regex: " + e.getDescription(), e);
+                    spec.commandLine(), "\"" + e.getPattern() + "\" is not a valid regex: " + e.getDescription(), e);
         }
     }
 }

@@ -44,8 +44,9 @@ public final class Registry {
         Registry registry = new Registry();
         replay(
                 partition,
-                batch -> batch.forEach(INFLATED_BYTES_MAX, record -> RegistryRecord.parse(record)
-                        .ifPresent(registry::apply)));
+                batch -> batch.forEach(
+                        INFLATED_BYTES_MAX,
+                        record -> RegistryRecord.parse(record).ifPresent(registry::apply)));
         return registry;
     }
 

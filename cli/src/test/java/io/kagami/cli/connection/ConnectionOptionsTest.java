@@ -67,9 +67,7 @@ class ConnectionOptionsTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            textBlock =
-                    """
+    @CsvSource(textBlock = """
             # server variable, servers of the variable's file, server option, servers of the option's file, result
             ,      none,      ,    none, kagami-shell@127.0.0.1:9092
             '',    none,      ,    none, kagami-shell@127.0.0.1:9092

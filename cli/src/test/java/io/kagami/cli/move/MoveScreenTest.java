@@ -1,17 +1,21 @@
 package io.kagami.cli.move;
 
-import static io.kagami.cli.move.Samples.log;
-import static io.kagami.cli.move.Samples.receipt;
-import static io.kagami.cli.move.Samples.topic;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.cli.move.Outcome.State;
-import io.kagami.cli.move.Outcome.Users;
 import io.kagami.cli.view.Screen;
 import io.kagami.protocol.JsonText;
 import io.kagami.protocol.ledger.Receipt;
-import io.kagami.protocol.status.Notice;
-import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.move.Backlog;
+import io.kagami.protocol.move.Finding;
+import io.kagami.protocol.move.MoveRequest;
+import io.kagami.protocol.move.Outcome;
+import io.kagami.protocol.move.Outcome.State;
+import io.kagami.protocol.move.PlanSummary;
+import io.kagami.protocol.move.PlanSummary.Topic;
+import io.kagami.protocol.move.Route;
+import io.kagami.protocol.move.Selection;
+import io.kagami.protocol.move.Users;
+import io.kagami.protocol.status.PushCost;
 import io.kagami.protocol.use.TopicUse.Producers;
 import io.kagami.protocol.use.TopicUse.Writes;
 import java.io.IOException;
@@ -23,19 +27,29 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 
 /** Keeps the screens of the guide equal to what a terminal gets. {@code -Dkagami.docs.update=true} rewrites them. */
 class MoveScreenTest {
     private static final Path GUIDE = Path.of("../docs/mirror/move.md");
     private static final Pattern BLOCK = Pattern.compile("(?s)(<!-- move screen: (\\S+) -->\\s*```text\n).*?```");
-    private static final MoveState.Cluster OLD = new MoveState.Cluster("old-id", "old-kafka:9092", null);
-    private static final MoveState.Cluster NEW = new MoveState.Cluster("new-id", "new-kafka:9092", null);
+    private static final Route ROUTE = new Route(
+            new Route.Cluster("old-id", "old-kafka:9092", null), new Route.Cluster("new-id", "new-kafka:9092", null));
+    private static final MoveRequest REQUEST = new MoveRequest(
+            Path.of("./move"),
+            MoveRequest.Client.of(ROUTE.source().servers(), null, Map.of()),
+            MoveRequest.Client.of(ROUTE.target().servers(), null, Map.of()),
+            Selection.NONE,
+            Set.of(),
+            0);
 
     private final StringWriter out = new StringWriter();
     private final StringWriter err = new StringWriter();
@@ -43,34 +57,51 @@ class MoveScreenTest {
     private MoveScreen screen(boolean live, boolean json) {
         out.getBuffer().setLength(0);
         return new MoveScreen(
-                new Screen(new PrintWriter(out), new PrintWriter(err), live, 80, true, false), json, Path.of("./move"));
+                new Screen(new PrintWriter(out), new PrintWriter(err), live, 80, true, false), json, REQUEST);
     }
 
-    private static Plan plan() {
-        Map<String, String> week = Map.of("retention.ms", "604800000");
-        Forecast forecast = new Forecast(
+    private static PlanSummary plan() {
+        return new PlanSummary(
                 List.of(
-                        topic("customers", 3, log(0, 20_000_000, 100, 0), Map.of("cleanup.policy", "compact")),
-                        topic("orders", 6, log(50_000_000, 55_000_000, 1, 604_000_000), week),
-                        topic("payments", 3, log(0, 1_000_000, 1, 1_000), week)),
-                Map.of(),
-                Samples.NOW_MS,
-                0);
-        return new Plan(
-                forecast,
+                        new Topic("customers", 3, cost(60_000_000, 609_000_000, 0, 59_400_000), true, false, false),
+                        new Topic("orders", 6, cost(30_000_000, 30_450_000_000L, 300_000_000, 0), false, false, true),
+                        new Topic("payments", 3, cost(3_000_000, 3_045_000_000L, 0, 0), false, false, false)),
+                List.of("billing", "shipping"),
                 List.of(),
-                Set.of(),
-                new TreeSet<>(Set.of("billing", "shipping")),
-                List.of(),
-                List.of(),
+                500_000,
+                0,
                 List.of());
+    }
+
+    private static PushCost cost(long offsets, long bytes, long leading, long fillers) {
+        return new PushCost(offsets, bytes, leading, 0, 0, 0, fillers, 0);
+    }
+
+    private static Receipt receipt(String topic, int partitions, long end, String... groups) {
+        return new Receipt(
+                "target",
+                topic,
+                Uuid.ZERO_UUID,
+                1,
+                "new-id",
+                0,
+                true,
+                false,
+                IntStream.range(0, partitions)
+                        .mapToObj(number -> new Receipt.PartitionReceipt(
+                                number, 0, end, 0, end, end, 0, 0, 0, 0, false, List.of(), null, null))
+                        .toList(),
+                Stream.of(groups)
+                        .map(group -> new Receipt.GroupReceipt(group, 0, end, 0, null))
+                        .toList(),
+                List.of(),
+                0);
     }
 
     private static Outcome outcome(State state, List<Receipt> receipts, Finding... errors) {
         return new Outcome(
                 state,
-                OLD,
-                NEW,
+                ROUTE,
                 receipts.stream().map(Receipt::topic).toList(),
                 List.of(),
                 null,
@@ -83,10 +114,9 @@ class MoveScreenTest {
     private String draw(String name) {
         MoveScreen screen = screen(true, false);
         switch (name) {
-            case "plan" -> screen.plan(OLD, NEW, plan(), 0);
+            case "plan" -> screen.plan(plan(), 0);
             case "copying" ->
-                screen.copying(
-                        3, new Progress.Reading(34_000_000_000L, 21_000_000_000L, 0, 118_000_000, 180_000), List.of());
+                screen.copying(3, new Backlog(34_000_000_000L, 21_000_000_000L, 0, 118_000_000, 180_000), List.of());
             case "caught-up" ->
                 screen.caughtUp(
                         3,
@@ -125,10 +155,11 @@ class MoveScreenTest {
 
     @Test
     void aFailureIsPrintedOnceWithItsTopicsAndTheirCommand() {
-        Notice recreated = new Notice(StatusCode.TOPIC_RECREATED.name(), Map.of());
+        Function<String, Finding> recreated =
+                topic -> new Finding("TOPIC_RECREATED", topic, "it was created again", Finding.Fix.SAVE_AND_START_OVER);
 
-        int code = screen(false, false)
-                .end(outcome(State.FAILED, List.of(), Wording.of("a", recreated), Wording.of("b", recreated)));
+        int code =
+                screen(false, false).end(outcome(State.FAILED, List.of(), recreated.apply("a"), recreated.apply("b")));
 
         assertThat(code).isEqualTo(1);
         assertThat(err.toString())
@@ -153,7 +184,7 @@ class MoveScreenTest {
     void withJsonOnlyTheResultGoesToStandardOutput() {
         MoveScreen screen = screen(true, true);
 
-        screen.plan(OLD, NEW, plan(), 0);
+        screen.plan(plan(), 0);
         int code = screen.end(outcome(State.CAUGHT_UP, List.of()));
 
         assertThat(code).isEqualTo(3);

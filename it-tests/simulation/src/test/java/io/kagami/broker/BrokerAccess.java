@@ -16,6 +16,7 @@ import io.kagami.log.LogStart;
 import io.kagami.log.PartitionLog;
 import io.kagami.log.disk.Disk;
 import io.kagami.mirror.copy.fetch.FlightBudget;
+import io.kagami.mirror.move.EmbeddedNode;
 import io.kagami.mirror.ports.BrokerPorts;
 import io.kagami.mirror.ports.SavedRanges;
 import io.kagami.mirror.ports.SyncedOffsets;
@@ -28,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
 /** Gives the simulation the package-private members of {@link Broker}. */
@@ -38,6 +40,11 @@ public final class BrokerAccess {
             BrokerConfig config, InstantSource clock, BiConsumer<String, Throwable> fatal, UnaryOperator<Disk> dataDisk)
             throws IOException {
         return Broker.start(config, clock, fatal, dataDisk);
+    }
+
+    public static EmbeddedNode.Running startMoveNode(
+            Map<String, String> configs, Consumer<String> onFatal, UnaryOperator<Disk> dataDisk) throws IOException {
+        return InProcessMover.startNode(configs, onFatal, dataDisk);
     }
 
     public static RaftCluster cluster(Broker broker) {

@@ -111,8 +111,11 @@ record StopRow(int mirrorPartitions, boolean replicated) implements Row {
                     .forEach((leader, request) ->
                             replies.add(wire.connection(leader).send(request, PRODUCE_VERSION)));
             replies.forEach(pending -> wire.read(pending, reply -> {
-                ((ProduceResponseData) reply.body()).responses().forEach(topic -> topic.partitionResponses()
-                        .forEach(p -> wire.check(p.errorCode(), p.errorMessage(), "Writing to " + topic.name())));
+                ((ProduceResponseData) reply.body())
+                        .responses()
+                        .forEach(topic -> topic.partitionResponses()
+                                .forEach(p ->
+                                        wire.check(p.errorCode(), p.errorMessage(), "Writing to " + topic.name())));
                 return null;
             }));
         });

@@ -93,9 +93,10 @@ class SuggestedCommandsTest {
                 .distinct()
                 .toList();
 
-        assertThat(commands).hasSizeGreaterThan(20).allSatisfy(command -> assertThat(serversOf(command))
-                .as(command)
-                .containsOnly(SERVER));
+        assertThat(commands)
+                .hasSizeGreaterThan(20)
+                .allSatisfy(
+                        command -> assertThat(serversOf(command)).as(command).containsOnly(SERVER));
     }
 
     @ParameterizedTest

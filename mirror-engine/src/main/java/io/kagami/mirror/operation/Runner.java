@@ -3,6 +3,7 @@ package io.kagami.mirror.operation;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.protocol.Causes;
+import io.kagami.protocol.client.blocking.Refused;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -96,7 +97,9 @@ public final class Runner<S> {
     }
 
     private Object fail(Throwable failure) {
-        LOG.error("A step of a mirror command has failed unexpectedly", Causes.of(failure));
+        if (!(Causes.of(failure) instanceof Refused)) {
+            LOG.error("A step of a mirror command has failed unexpectedly", Causes.of(failure));
+        }
         return result.completeExceptionally(Causes.of(failure));
     }
 }

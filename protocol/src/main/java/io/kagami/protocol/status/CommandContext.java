@@ -13,6 +13,8 @@ import java.util.List;
 public record CommandContext(String mirror, List<String> topics, List<String> connection) {
     public static final CommandContext NONE = new CommandContext(null, List.of(), List.of());
 
+    public static final CommandContext MOVE = NONE;
+
     /** A command for more topics would fill the screen. */
     private static final int TOPICS_MAX = 10;
 

@@ -3,8 +3,10 @@ package io.kagami.broker.metadata.core;
 import io.kagami.broker.metadata.core.ClusterState.Change;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Forwarding;
 import io.kagami.mirror.core.StartedTopics;
+import io.kagami.mirror.push.core.Push;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -157,10 +159,12 @@ public sealed interface TopicRecord extends ClusterRecord {
         private static void leaveOut(Change change, MirrorSpec mirror, String topic) {
             if (mirror != null && mirror.configs().containsKey(StartedTopics.CONFIG)) {
                 Map<String, String> configs = new HashMap<>(mirror.configs());
-                configs.compute(StartedTopics.CONFIG, (key, stored) -> StartedTopics.parse(stored)
-                        .without(topic)
-                        .text()
-                        .orElse(null));
+                configs.compute(
+                        StartedTopics.CONFIG,
+                        (key, stored) -> StartedTopics.parse(stored)
+                                .without(topic)
+                                .text()
+                                .orElse(null));
                 change.put(mirror.withConfigs(Map.copyOf(configs)));
             }
         }
@@ -258,9 +262,16 @@ public sealed interface TopicRecord extends ClusterRecord {
             TopicImage grown = change.topic(id).withPartitions(partitions);
             change.put(
                     grown.role().isPushed()
-                            ? grown.withPush(grown.push().grownTo(partitions.size(), change.index))
+                            ? grown.withPush(grown.push().grownTo(partitions.size(), indexOf(grown.push(), change)))
                             : grown);
             change.assign(assignments -> assignments.settle(change.topic(id)));
+        }
+
+        /** The index of a decided handover identifies its receipt, and a second one would take what applications have done since for the handover's work. */
+        private static long indexOf(Push push, Change change) {
+            return push.stage() == Push.Stage.HANDED_OVER && change.brokers.supports(Feature.FORMAT_11)
+                    ? push.index()
+                    : change.index;
         }
 
         private Refusal checkTopic(ClusterState state) {

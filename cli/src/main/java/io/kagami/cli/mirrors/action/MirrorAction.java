@@ -125,10 +125,11 @@ public abstract class MirrorAction implements Callable<Integer> {
         for (String name : names) {
             OptionSpec option = spec.commandLine().getParseResult().matchedOption(name);
             if (option != null && !option.typeInfo().isBoolean()) {
-                option.originalStringValues().forEach(value -> text.append(' ')
-                        .append(name)
-                        .append(value.startsWith("-") ? '=' : ' ')
-                        .append(CommandText.quoted(value)));
+                option.originalStringValues()
+                        .forEach(value -> text.append(' ')
+                                .append(name)
+                                .append(value.startsWith("-") ? '=' : ' ')
+                                .append(CommandText.quoted(value)));
             } else if (option != null && Boolean.TRUE.equals(option.getValue())) {
                 text.append(' ').append(name);
             }

@@ -156,13 +156,15 @@ final class ClientTrial {
     private Optional<String> sourceAddress() {
         List<LoginMethod> known = target.report().sourceMethods();
         List<LoginMethod> fitting = fitting(known);
-        return Optional.ofNullable(target.sourceServer()).or(() -> Stream.of(
-                        fitting.stream().filter(this::isInFile),
-                        fitting.stream(),
-                        known.stream().filter(method -> method.protocol().equals(wanted.protocol())))
-                .flatMap(Function.identity())
-                .map(LoginMethod::address)
-                .findFirst());
+        return Optional.ofNullable(target.sourceServer())
+                .or(() -> Stream.of(
+                                fitting.stream().filter(this::isInFile),
+                                fitting.stream(),
+                                known.stream()
+                                        .filter(method -> method.protocol().equals(wanted.protocol())))
+                        .flatMap(Function.identity())
+                        .map(LoginMethod::address)
+                        .findFirst());
     }
 
     private void readSource() {

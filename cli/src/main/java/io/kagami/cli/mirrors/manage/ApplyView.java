@@ -26,12 +26,11 @@ record ApplyView(ApplyClusterMirrorsResponse response, boolean dryRun) {
         List<String> lines = new ArrayList<>();
         for (MirrorDiff diff : response.mirrors()) {
             String would = dryRun ? "would be " : "";
-            String outcome =
-                    switch (action(diff)) {
-                        case CREATE -> would + "created";
-                        case UPDATE -> would + "updated";
-                        case NONE -> "unchanged";
-                    };
+            String outcome = switch (action(diff)) {
+                case CREATE -> would + "created";
+                case UPDATE -> would + "updated";
+                case NONE -> "unchanged";
+            };
             lines.add("Mirror " + diff.mirror() + ": " + outcome);
             diff.changes().forEach(change -> lines.add("  " + line(change)));
         }

@@ -67,17 +67,16 @@ public final class WaitAction extends MirrorAction {
                                     new OperationView(screen, json, mirror, topic -> true),
                                     suggest("wait", List.of(mirror, id), ""))
                             .attach(wire);
-            Change change =
-                    switch (found.kind()) {
-                        case START -> Change.START;
-                        case STOP, DRAIN -> Change.STOP;
-                        case RESTORE -> Change.RESTORE;
-                        case PUSH -> Change.PUSH_OR_OFF;
-                        case HANDOVER -> Change.HANDOVER;
-                        case UNDO -> Change.UNDO;
-                        case ACCEPT -> Change.ACCEPT;
-                        case UNKNOWN -> Change.OTHER;
-                    };
+            Change change = switch (found.kind()) {
+                case START -> Change.START;
+                case STOP, DRAIN -> Change.STOP;
+                case RESTORE -> Change.RESTORE;
+                case PUSH -> Change.PUSH_OR_OFF;
+                case HANDOVER -> Change.HANDOVER;
+                case UNDO -> Change.UNDO;
+                case ACCEPT -> Change.ACCEPT;
+                case UNKNOWN -> Change.OTHER;
+            };
             ChangeScreen outcome = new ChangeScreen(result);
             if (isConcise() && outcome.hasTopics()) {
                 print(answer(outcome, change, found.kind())

@@ -70,9 +70,10 @@ public record StopResult(ChangeScreen change, String noun) {
         change.addChoice(answer);
         change.addRefusals(answer.findings());
         // The receipts have the details of the cut.
-        change.addWarnings(answer.findings(), notice -> Stream.of(
-                        StatusCode.CUT_REACHED, StatusCode.CUT_COUNTED, StatusCode.CUT_MISSED)
-                .noneMatch(notice::is));
+        change.addWarnings(
+                answer.findings(),
+                notice -> Stream.of(StatusCode.CUT_REACHED, StatusCode.CUT_COUNTED, StatusCode.CUT_MISSED)
+                        .noneMatch(notice::is));
         // A topic that was migrated earlier must not be taken for one that this command has stopped.
         Map<Boolean, List<TopicResult>> earlier = change.accepted().stream()
                 .collect(Collectors.partitioningBy(topic -> ChangeScreen.has(topic, StatusCode.ALREADY_STOPPED)));

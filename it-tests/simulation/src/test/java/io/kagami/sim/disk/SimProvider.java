@@ -1,6 +1,7 @@
 package io.kagami.sim.disk;
 
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.net.URI;
 import java.nio.channels.SeekableByteChannel;
 import java.nio.file.AccessDeniedException;
@@ -23,6 +24,7 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.FileAttributeView;
+import java.nio.file.attribute.UserPrincipal;
 import java.nio.file.spi.FileSystemProvider;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -33,6 +35,8 @@ import java.util.function.Function;
 
 /** The calls on paths of one {@link SimFileSystem}, with the errors of Linux. Permissions are ignored. */
 final class SimProvider extends FileSystemProvider {
+    private static final UserPrincipal OWNER = () -> "kagami";
+
     private final SimFileSystem fileSystem;
 
     private record Listing(List<Path> children) implements DirectoryStream<Path> {
@@ -262,7 +266,15 @@ final class SimProvider extends FileSystemProvider {
 
     @Override
     public <V extends FileAttributeView> V getFileAttributeView(Path path, Class<V> type, LinkOption... options) {
-        throw new UnsupportedOperationException();
+        // Everything has one owner, whose permissions can be set.
+        return type.cast(Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {type},
+                (view, method, arguments) -> switch (method.getName()) {
+                    case "getOwner" -> OWNER;
+                    case "setPermissions" -> null;
+                    default -> throw new UnsupportedOperationException();
+                }));
     }
 
     @Override

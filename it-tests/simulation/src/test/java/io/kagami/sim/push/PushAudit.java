@@ -22,7 +22,7 @@ import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 
 /** Remembers every committed batch of one partition on Kagami, and compares the target with them. It uses Kafka's decoder, and nothing of the product's comparer. */
-final class PushAudit {
+public final class PushAudit {
     private final MirrorWorld world;
     private final String topic;
     private final int partition;
@@ -131,7 +131,7 @@ final class PushAudit {
                 .toList();
     }
 
-    static NavigableMap<Long, SimpleRecord> visible(Iterable<? extends RecordBatch> batches) {
+    public static NavigableMap<Long, SimpleRecord> visible(Iterable<? extends RecordBatch> batches) {
         NavigableMap<Long, SimpleRecord> visible = new TreeMap<>();
         Map<Long, Map<Long, SimpleRecord>> open = new HashMap<>();
         for (RecordBatch batch : batches) {

@@ -26,6 +26,7 @@ import org.apache.kafka.common.message.DescribeProducersResponseData;
 import org.apache.kafka.common.message.DescribeTransactionsRequestData;
 import org.apache.kafka.common.message.DescribeTransactionsResponseData;
 import org.apache.kafka.common.message.DescribeTransactionsResponseData.TransactionState;
+import org.apache.kafka.common.message.HeartbeatResponseData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
@@ -66,6 +67,12 @@ record TargetApis(Source source, Target target, int self) {
             case DESCRIBE_GROUPS ->
                 source.groups.describe(
                         self, (DescribeGroupsRequestData) request, target.operations(ResourceType.GROUP));
+            case HEARTBEAT ->
+                new HeartbeatResponseData()
+                        .setErrorCode((target.allows(ResourceType.GROUP, AclOperation.READ)
+                                        ? Errors.UNKNOWN_MEMBER_ID
+                                        : Errors.GROUP_AUTHORIZATION_FAILED)
+                                .code());
             case OFFSET_COMMIT ->
                 source.groups.store(
                         self, (OffsetCommitRequestData) request, target.allows(ResourceType.GROUP, AclOperation.READ));

@@ -84,6 +84,11 @@ public enum Invariant {
     SAME_TREATMENT,
     /** Until the pushed records are copied back, a failover restores them, and their loss on the target fails the partition. */
     RETAINED_HANDOVER,
+    /**
+     * A move tells applications to switch only when they have left the old cluster, and the new one has its records, group offsets and configs as of the
+     * move's last change, except for what the command reports.
+     */
+    SAFE_SWITCH,
     /** The logs of a buffer exceed {@code mirror.buffer.bytes} only by the responses in flight and by open transactions. */
     BOUNDED_BUFFER,
     /** The batches of an idempotent producer are in the log once and in order. */

@@ -36,7 +36,7 @@ public final class Groups {
     private static final String SHARE = "share";
     private static final String STREAMS = "streams";
     private static final Comparator<TopicPartition> ORDER =
-            Comparator.comparing(TopicPartition::topic).thenComparing(TopicPartition::partition);
+            Comparator.comparing(TopicPartition::topic).thenComparingInt(TopicPartition::partition);
     private static final int COORDINATOR_ATTEMPTS_MAX = 100;
     private static final long COORDINATOR_PAUSE_MS = 200;
     private static final Set<Errors> COORDINATOR_PENDING =

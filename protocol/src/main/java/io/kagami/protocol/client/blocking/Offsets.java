@@ -78,8 +78,11 @@ public final class Offsets {
 
     public static Map<TopicPartition, Integer> leaders(ClusterMetadata metadata) {
         Map<TopicPartition, Integer> leaders = new LinkedHashMap<>();
-        metadata.topics().values().forEach(topic -> topic.partitions()
-                .forEach(info -> leaders.put(new TopicPartition(topic.name(), info.partition()), info.leader())));
+        metadata.topics()
+                .values()
+                .forEach(topic -> topic.partitions()
+                        .forEach(info ->
+                                leaders.put(new TopicPartition(topic.name(), info.partition()), info.leader())));
         return leaders;
     }
 }

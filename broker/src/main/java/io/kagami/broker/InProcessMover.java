@@ -1,0 +1,116 @@
+package io.kagami.broker;
+
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.rolling.FixedWindowRollingPolicy;
+import ch.qos.logback.core.rolling.RollingFileAppender;
+import ch.qos.logback.core.rolling.SizeBasedTriggeringPolicy;
+import ch.qos.logback.core.util.FileSize;
+import io.kagami.log.disk.Disk;
+import io.kagami.mirror.move.EmbeddedNode;
+import io.kagami.mirror.move.Move;
+import io.kagami.protocol.MirrorMessages.Body;
+import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.move.MoveRequest;
+import io.kagami.protocol.move.MoveView;
+import io.kagami.protocol.move.Mover;
+import io.kagami.protocol.move.Outcome;
+import io.kagami.protocol.move.Route;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import org.slf4j.LoggerFactory;
+
+/** The service behind {@code kagami move}: the engine's {@link Move}, with this broker as its node. */
+public final class InProcessMover implements Mover {
+    private static final long LOG_BYTES_MAX = 8 << 20;
+
+    private final Move move = new Move((configs, log, onFatal) -> {
+        if (LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {
+            logTo(log, context);
+        }
+        return startNode(configs, onFatal, UnaryOperator.identity());
+    });
+
+    @Override
+    public Optional<Route> find(Path dir) {
+        return move.find(dir);
+    }
+
+    @Override
+    public Outcome run(MoveRequest request, MoveView view) {
+        return move.run(request, view);
+    }
+
+    @Override
+    public void interrupt() {
+        move.interrupt();
+    }
+
+    /** @param dataDisk wraps the disk of the log directory */
+    static EmbeddedNode.Running startNode(
+            Map<String, String> configs, Consumer<String> onFatal, UnaryOperator<Disk> dataDisk) throws IOException {
+        Broker broker = Broker.startUnbound(
+                parse(configs),
+                (what, failure) -> {
+                    LoggerFactory.getLogger(InProcessMover.class).error(what, failure);
+                    onFatal.accept(what);
+                },
+                dataDisk);
+        return new EmbeddedNode.Running() {
+            @Override
+            public CompletionStage<Body> serve(PrivateApi api, Body request) {
+                return broker.serve(api, request);
+            }
+
+            @Override
+            public void close() {
+                broker.close();
+            }
+        };
+    }
+
+    private static BrokerConfig parse(Map<String, String> configs) throws IOException {
+        Properties properties = new Properties();
+        properties.putAll(configs);
+        ByteArrayOutputStream escaped = new ByteArrayOutputStream();
+        properties.store(escaped, null);
+        return BrokerConfigReader.parse(
+                escaped.toString(StandardCharsets.US_ASCII).lines().toList(), "the embedded node");
+    }
+
+    /** Keeps the file and one predecessor, because the disk may be small. */
+    private static void logTo(Path file, LoggerContext context) {
+        PatternLayoutEncoder encoder = new PatternLayoutEncoder();
+        encoder.setContext(context);
+        encoder.setPattern("%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level [%thread] %logger{24} %msg %kvp%n");
+        encoder.start();
+        RollingFileAppender<ILoggingEvent> appender = new RollingFileAppender<>();
+        appender.setContext(context);
+        appender.setFile(file.toString());
+        appender.setEncoder(encoder);
+        FixedWindowRollingPolicy names = new FixedWindowRollingPolicy();
+        names.setContext(context);
+        names.setParent(appender);
+        names.setFileNamePattern(file.toString().replace("%", "\\%") + ".%i");
+        names.setMaxIndex(1);
+        names.start();
+        SizeBasedTriggeringPolicy<ILoggingEvent> size = new SizeBasedTriggeringPolicy<>();
+        size.setContext(context);
+        size.setMaxFileSize(new FileSize(LOG_BYTES_MAX));
+        size.start();
+        appender.setRollingPolicy(names);
+        appender.setTriggeringPolicy(size);
+        appender.start();
+        context.getLogger(Logger.ROOT_LOGGER_NAME).addAppender(appender);
+    }
+}

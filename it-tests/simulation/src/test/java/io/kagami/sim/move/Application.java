@@ -1,0 +1,125 @@
+package io.kagami.sim.move;
+
+import io.kagami.sim.source.Source;
+import io.kagami.sim.source.SourceLog;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.utils.Utils;
+
+/** A producer and a consumer group with the name of their topic. It runs on the old cluster, stops, and continues on the new one. */
+final class Application {
+    private static final int LARGE_BYTES = 5_000;
+
+    final String topic;
+
+    private final MoveWorld world;
+    private final SplittableRandom random;
+    private final boolean transactional;
+    private final long producerId;
+
+    /** Null while it is stopped. */
+    private Source cluster;
+
+    private int written;
+
+    Application(MoveWorld world, String topic, boolean transactional) {
+        this.world = world;
+        this.topic = topic;
+        this.transactional = transactional;
+        this.random = world.simulated.scheduler().newRandom();
+        this.producerId = random.nextInt(900, 1_000_000);
+    }
+
+    boolean runsOn(Source other) {
+        return cluster == other;
+    }
+
+    /** @param pauseMsMax between two writes, which must be short enough for a finish to see them as one producer's */
+    void start(int pauseMsMax) {
+        join(world.old);
+        world.audit.inUse.add(topic);
+        repeat(world.old, pauseMsMax, this::useOldCluster);
+    }
+
+    void switchOver() {
+        world.simulated.note("application", topic + " starts on the new cluster");
+        join(world.next);
+        repeat(world.next, 2_000, () -> {
+            int partition = random.nextInt(world.next.logs(topic).size());
+            writeToNewCluster(partition);
+            world.next.groups.commit(
+                    topic, topic, partition, world.next.log(topic, partition).shown(), -1);
+        });
+    }
+
+    private void join(Source other) {
+        cluster = other;
+        other.groups.active.add(topic);
+        other.groups.subscriptions.put(topic, List.of(topic));
+    }
+
+    private void repeat(Source on, int pauseMsMax, Runnable work) {
+        world.simulated.scheduler().after(random.nextInt(pauseMsMax), () -> {
+            if (cluster == on) {
+                work.run();
+                repeat(on, pauseMsMax, work);
+            }
+        });
+    }
+
+    void stop() {
+        if (cluster != null) {
+            world.simulated.note("application", topic + " stops");
+            world.old.logs(topic).forEach(this::endTransaction);
+            cluster.groups.active.remove(topic);
+            world.audit.inUse.remove(topic);
+            cluster = null;
+        }
+    }
+
+    private void useOldCluster() {
+        int partition = random.nextInt(world.old.logs(topic).size());
+        SourceLog log = world.old.log(topic, partition);
+        if (transactional && random.nextInt(3) == 0) {
+            log.appendTransactional(producerId);
+        } else if (log.firstUnstable != Long.MAX_VALUE) {
+            endTransaction(log);
+        } else if (random.nextInt(40) == 0) {
+            IntStream.range(0, MoveWorld.BUFFER_BYTES / 2 / LARGE_BYTES).forEach(each -> log.put(record(LARGE_BYTES)));
+        } else {
+            world.old.produce(log);
+        }
+        commit(partition);
+    }
+
+    void commit(int partition) {
+        SourceLog log = world.old.log(topic, partition);
+        long from = Math.max(0, MoveWorld.offset(world.old, topic, topic, partition));
+        long stable = Math.max(from, Math.min(log.end, log.firstUnstable));
+        world.old.groups.commit(topic, topic, partition, random.nextLong(from, stable + 1), -1);
+    }
+
+    private void endTransaction(SourceLog log) {
+        if (log.firstUnstable != Long.MAX_VALUE) {
+            log.endTransaction(producerId, random.nextBoolean());
+        }
+    }
+
+    /** Waits for the acknowledgement. */
+    void writeToNewCluster(int partition) {
+        SourceLog log = world.next.log(topic, partition);
+        SimpleRecord record = record(20);
+        long offset = world.nextApis.writeAndWait(log, MemoryRecords.withRecords(Compression.NONE, record));
+        if (offset >= 0) {
+            world.audit.onForeignWrite(log, offset, record);
+        }
+    }
+
+    private SimpleRecord record(int valueBytes) {
+        return new SimpleRecord(world.old.env.wallMs(), Utils.utf8("key-" + written++), new byte[valueBytes]);
+    }
+}

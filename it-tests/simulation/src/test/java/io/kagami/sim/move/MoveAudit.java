@@ -1,0 +1,210 @@
+package io.kagami.sim.move;
+
+import io.kagami.protocol.ledger.Receipt;
+import io.kagami.protocol.move.Finding.Code;
+import io.kagami.protocol.move.MoveRequest.Option;
+import io.kagami.protocol.move.Outcome;
+import io.kagami.protocol.move.Outcome.State;
+import io.kagami.protocol.status.StatusCode;
+import io.kagami.sim.push.PushAudit;
+import io.kagami.sim.source.SourceLog;
+import io.kagami.sim.world.Invariant;
+import io.kagami.sim.world.Violation;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+
+/** Judges each command by what applications get on the two clusters. It reads neither the move's node nor its state. */
+final class MoveAudit {
+    private final MoveWorld world;
+
+    /** The topics whose applications a command has told to switch, and that have not started over since. */
+    final Set<String> moved = new TreeSet<>();
+
+    /** The topics whose applications certainly still run on the old cluster. */
+    final Set<String> inUse = new TreeSet<>();
+
+    /** By log of the new cluster, the acknowledged records that somebody else than the move has written there. */
+    private final Map<SourceLog, Map<Long, SimpleRecord>> foreign = new LinkedHashMap<>();
+
+    /** By topic, the old cluster when the command began or last changed the topic's offsets or configs on the new one. It cannot know later writes. */
+    private final Map<String, Snapshot> known = new TreeMap<>();
+
+    /** @param offsets by group and partition */
+    private record Snapshot(List<Long> ends, Map<String, List<Long>> offsets) {}
+
+    MoveAudit(MoveWorld world) {
+        this.world = world;
+    }
+
+    void onForeignWrite(SourceLog log, long offset, SimpleRecord record) {
+        foreign.computeIfAbsent(log, any -> new TreeMap<>()).put(offset, record);
+    }
+
+    /** The operator has saved what only the new cluster has. */
+    void onSaved(String topic) {
+        world.next.logs(topic).forEach(foreign::remove);
+    }
+
+    void onCommand() {
+        world.old.topics.keySet().forEach(this::remember);
+    }
+
+    private void remember(String topic) {
+        List<SourceLog> logs = world.old.topics.containsKey(topic) ? world.old.logs(topic) : List.of();
+        Map<String, List<Long>> offsets = new TreeMap<>();
+        for (String group : world.old.groups.committed.keySet()) {
+            offsets.put(
+                    group,
+                    IntStream.range(0, logs.size())
+                            .mapToObj(partition -> MoveWorld.offset(world.old, group, topic, partition))
+                            .toList());
+        }
+        known.put(topic, new Snapshot(logs.stream().map(log -> log.end).toList(), offsets));
+    }
+
+    void onSourceRequest(ApiMessage request) {
+        ApiKeys api = ApiKeys.forId(request.apiKey());
+        Violation.require(
+                api.name().matches("API_VERSIONS|METADATA|FIND_COORDINATOR|LIST_.*|DESCRIBE_.*|OFFSET_F.*"),
+                Invariant.UNHARMED_TARGET,
+                () -> "The old cluster gets " + request);
+    }
+
+    void onTargetRequest(ApiMessage request) {
+        switch (request) {
+            case OffsetCommitRequestData commit -> commit.topics().forEach(topic -> onSwitch(topic.name()));
+            case IncrementalAlterConfigsRequestData alter
+            when !alter.validateOnly() -> alter.resources().forEach(resource -> remember(resource.resourceName()));
+            default -> {}
+        }
+    }
+
+    private void onSwitch(String topic) {
+        require(!inUse.contains(topic), () -> "The groups of " + topic + " are set while its applications run");
+        remember(topic);
+    }
+
+    void onOutcome(Outcome outcome, Set<Option> options) {
+        if (options.contains(Option.START_OVER) && outcome.state() != State.REFUSED) {
+            moved.retainAll(world.receiptTopics());
+        }
+        List<String> receipts = outcome.receipts().stream().map(Receipt::topic).toList();
+        require(
+                outcome.state() != State.FINISHED || receipts.equals(outcome.topics()),
+                () -> outcome.topics() + " have finished with the receipts " + receipts);
+        require(
+                world.receiptTopics().containsAll(receipts),
+                () -> "The file has " + world.receiptTopics() + " instead of " + receipts);
+        receipts.forEach(topic -> checkSwitch(topic, outcome));
+        if (outcome.state() == State.ABANDONED && !options.contains(Option.FORCE)) {
+            outcome.topics().stream()
+                    .filter(topic -> world.next.topics.containsKey(topic) && !hasForeignRecords(topic))
+                    .forEach(this::checkRetention);
+        }
+        checkForeignRecords();
+    }
+
+    private boolean hasForeignRecords(String topic) {
+        return world.next.logs(topic).stream().anyMatch(foreign::containsKey);
+    }
+
+    private void checkSwitch(String topic, Outcome outcome) {
+        require(!inUse.contains(topic), () -> topic + " has finished while its applications run");
+        Predicate<Enum<?>> reports = code -> Stream.concat(outcome.warnings().stream(), outcome.errors().stream())
+                .anyMatch(finding -> finding.is(code) && topic.equals(finding.topic()));
+        Snapshot before = known.get(topic);
+        for (int partition = 0; partition < before.ends().size(); partition++) {
+            if (!reports.test(Code.SOURCE_CHANGED)) {
+                checkRecords(topic, partition, before.ends().get(partition), reports.test(StatusCode.RETENTION_GAP));
+            }
+            if (!moved.contains(topic) && !reports.test(Code.OFFSETS_DIFFER)) {
+                checkOffsets(topic, partition, before);
+            }
+        }
+        checkConfigs(topic);
+        moved.add(topic);
+    }
+
+    /** @param lossy whether the command has said that the old cluster's retention was faster */
+    private void checkRecords(String topic, int partition, long end, boolean lossy) {
+        SourceLog log = world.old.log(topic, partition);
+        SourceLog copy = world.nextApis.find(topic, partition);
+        Map<Long, SimpleRecord> expected = visible(log).headMap(end);
+        NavigableMap<Long, SimpleRecord> actual =
+                copy == null ? new TreeMap<>() : visible(copy).tailMap(copy.start, true);
+        actual.entrySet().stream()
+                .filter(entry -> entry.getKey() < end)
+                .forEach(entry -> require(
+                        entry.getValue().equals(expected.get(entry.getKey())),
+                        () -> topic + "-" + partition + " has " + entry + " instead of "
+                                + expected.get(entry.getKey())));
+        expected.keySet()
+                .forEach(offset -> require(
+                        actual.containsKey(offset)
+                                || (offset < log.start
+                                        && (lossy
+                                                || (copy != null
+                                                        && visible(copy).containsKey(offset)))),
+                        () -> topic + "-" + partition + " lacks the offset " + offset));
+    }
+
+    /** A group may have committed since the snapshot, and its offsets only rise. */
+    private void checkOffsets(String topic, int partition, Snapshot before) {
+        long start = world.old.log(topic, partition).start;
+        before.offsets().forEach((group, offsets) -> {
+            long least = offsets.get(partition);
+            long most = MoveWorld.offset(world.old, group, topic, partition);
+            long found = MoveWorld.offset(world.next, group, topic, partition);
+            require(
+                    least < 0 || (found >= least && found <= Math.max(start, most)),
+                    () -> group + " has the offset " + found + " in " + topic + "-" + partition + " instead of "
+                            + least);
+        });
+    }
+
+    void checkConfigs(String topic) {
+        require(
+                world.nextApis.configs(topic).equals(world.oldApis.configs(topic)),
+                () -> topic + " has the configs " + world.next.configs.get(topic) + " instead of "
+                        + world.old.configs.get(topic));
+    }
+
+    private void checkRetention(String topic) {
+        require(
+                !world.nextApis.configs(topic).get("retention.ms").equals("-1"),
+                () -> "The abandoned topic " + topic + " keeps its records for ever");
+    }
+
+    /** Only the new cluster has them. */
+    private void checkForeignRecords() {
+        foreign.forEach((log, records) -> Violation.require(
+                world.next.topics.values().stream().anyMatch(topic -> topic.partitions.contains(log))
+                        && visible(log).tailMap(log.start).entrySet().containsAll(records.entrySet()),
+                Invariant.UNHARMED_TARGET,
+                () -> "The new cluster has lost some of its own records at " + records.keySet()));
+    }
+
+    /** What a {@code read_committed} consumer has ever been able to get. */
+    private static NavigableMap<Long, SimpleRecord> visible(SourceLog log) {
+        return PushAudit.visible(
+                log.history.values().stream().map(SourceLog.Batch::decode).toList());
+    }
+
+    private static void require(boolean holds, Supplier<String> otherwise) {
+        Violation.require(holds, Invariant.SAFE_SWITCH, otherwise);
+    }
+}

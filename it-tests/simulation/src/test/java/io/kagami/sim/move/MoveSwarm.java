@@ -1,0 +1,310 @@
+package io.kagami.sim.move;
+
+import io.kagami.protocol.move.Finding;
+import io.kagami.protocol.move.Finding.Code;
+import io.kagami.protocol.move.MoveRequest.Option;
+import io.kagami.protocol.move.MoveView.Event;
+import io.kagami.protocol.move.Outcome;
+import io.kagami.protocol.move.Outcome.State;
+import io.kagami.protocol.move.Selection;
+import io.kagami.protocol.status.StatusCode;
+import io.kagami.sim.move.MoveFaults.Fault;
+import io.kagami.sim.source.SourceLog;
+import io.kagami.sim.world.Invariant;
+import io.kagami.sim.world.Violation;
+import io.kagami.sim.world.World;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * A whole move, by an operator who follows the guide. Applications run on the old cluster while it is copied, stop in any order, and start on the new
+ * cluster once they have a receipt. Commands are killed at any step, and forgotten clients use the old cluster during and after the switch.
+ *
+ * <p>{@link MoveAudit} judges every outcome. Here, only a hazard may make a command fail for a reason that needs the operator.
+ */
+final class MoveSwarm {
+    /** Each remedy takes up to three commands, and an application can need several. */
+    private static final int COMMANDS_MAX = 12;
+
+    /** What the swarm must reach, so that its invariants are not checked in vain. */
+    enum Reached {
+        KILLED_COPY,
+        KILLED_HANDOVER,
+        FINISHED_AT_PROMPT,
+        FINISHED_BESIDE_RUNNING_APPLICATION,
+        SOURCE_IN_USE,
+        JOINED_TOPIC,
+        LATE_RECORDS_COPIED,
+        LATE_RECORDS_ACCEPTED,
+        OTHER_OFFSETS_ACCEPTED,
+        RETENTION_GAP_ACCEPTED,
+        STARTED_OVER,
+        LAST_COPY_KEPT,
+        ABANDONED
+    }
+
+    /** What a person does wrong. */
+    enum Hazard {
+        NONE,
+        /** An application writes to the new cluster too early. */
+        FOREIGN_WRITE,
+        /** A consumer is tried on the new cluster. */
+        TRIAL_COMMIT,
+        /** The old cluster deletes records while no command runs. */
+        RETENTION_GAP,
+        ABANDONMENT
+    }
+
+    private final MoveWorld world;
+    private final Consumer<Reached> reached;
+    private final SplittableRandom random;
+    private final List<Application> applications = new ArrayList<>();
+    private final MoveFaults faults;
+    private final List<Fault> kinds;
+    private final Hazard hazard;
+
+    private MoveSwarm(World simulated, Consumer<Reached> reached) {
+        this.world = new MoveWorld(simulated);
+        this.reached = reached;
+        this.random = simulated.scheduler().newRandom();
+        this.faults = new MoveFaults(world, applications);
+        this.kinds = Stream.concat(
+                        Stream.of(pick(List.of(Fault.KILL, Fault.POWER_FAILURE)), pick(Fault.LATE)),
+                        Stream.generate(() -> pick(List.of(Fault.values()))).limit(random.nextInt(1, 6)))
+                .toList();
+        this.hazard = random.nextBoolean() ? Hazard.NONE : pick(List.of(Hazard.values()));
+        world.nextApis.replicationMsMax = pick(List.of(5, 50, 200));
+        simulated.describe(hazard + " " + kinds);
+    }
+
+    /** Returns the hash of the run. */
+    static long run(long seed, Consumer<Reached> reached) {
+        return World.run(seed, simulated -> new MoveSwarm(simulated, reached).run());
+    }
+
+    private void run() {
+        IntStream.range(0, random.nextInt(1, 3)).forEach(each -> addApplication());
+        Selection all = new Selection(List.of("all"), List.of());
+        boolean accepted = false;
+        for (int attempt = 0; !accepted; attempt++) {
+            accepted = attempt(all, attempt < 2, false, Option.YES)
+                    .filter(outcome -> outcome.route() != null && outcome.state() != State.REFUSED)
+                    .isPresent();
+            require(accepted || attempt < 2, () -> "The move does not begin");
+        }
+        if (random.nextInt(4) == 0) {
+            addApplication();
+        }
+        strikeHazard(pick(applications));
+        if (random.nextInt(3) == 0) {
+            finishTooEarly();
+        }
+        if (applications.size() > 1 && random.nextBoolean()) {
+            finish(List.of(applications.getFirst()));
+            reached.accept(Reached.FINISHED_BESIDE_RUNNING_APPLICATION);
+        }
+        finish(applications);
+        for (int round = random.nextInt(3); round > 0; round--) {
+            faults.strike(pick(List.of(Fault.LATE_RECORD, Fault.LATE_PARTITION)));
+            finish(applications);
+        }
+        applications.forEach(application -> world.audit.checkConfigs(application.topic));
+    }
+
+    private void addApplication() {
+        String topic = "t" + applications.size();
+        boolean compacted = random.nextInt(4) == 0;
+        world.create(topic, random.nextInt(1, 3));
+        if (compacted) {
+            world.old.configs.get(topic).put("cleanup.policy", "compact");
+            world.old.log(topic, 0).appendCompacted(random.nextInt(50), 0, 0);
+            world.old.produce(world.old.log(topic, 0));
+        }
+        applications.add(new Application(world, topic, !compacted && random.nextBoolean()));
+        applications.getLast().start(pick(List.of(300, 2_000)));
+    }
+
+    private void strikeHazard(Application application) {
+        String topic = application.topic;
+        if (world.nextApis.find(topic, 0) == null) {
+            return;
+        }
+        world.simulated.note("HAZARD", hazard + " in " + topic);
+        switch (hazard) {
+            case NONE -> {}
+            case FOREIGN_WRITE -> application.writeToNewCluster(0);
+            case TRIAL_COMMIT -> world.next.groups.commit(topic, topic, 0, 0, -1);
+            case RETENTION_GAP -> {
+                SourceLog log = world.old.log(topic, 0);
+                world.old.produce(log, 2);
+                log.trim(Math.min(log.end, log.firstUnstable));
+            }
+            case ABANDONMENT ->
+                attempt(only(List.of(topic)), true, false, Option.ABANDON, Option.YES)
+                        .filter(outcome -> outcome.state() == State.ABANDONED)
+                        .ifPresent(outcome -> reached.accept(Reached.ABANDONED));
+        }
+    }
+
+    /** The audit sees to it that nothing switches. */
+    private void finishTooEarly() {
+        world.start(Selection.NONE, 20_000, Option.FINISH)
+                .await()
+                .filter(outcome -> has(outcome, Code.SOURCE_IN_USE))
+                .ifPresent(outcome -> reached.accept(Reached.SOURCE_IN_USE));
+    }
+
+    /** The applications stop while the first command runs. The last commands meet no fault. */
+    private void finish(List<Application> finishing) {
+        List<String> topics = finishing.stream().map(each -> each.topic).toList();
+        Selection selection = finishing.equals(applications) ? Selection.NONE : only(topics);
+        for (Application application : finishing) {
+            world.simulated.scheduler().after(random.nextInt(8_000), () -> {
+                if (application.runsOn(world.old)) {
+                    application.stop();
+                }
+            });
+        }
+        int faulty = random.nextInt(3);
+        Optional<Outcome> last = Optional.empty();
+        for (int count = 0; last.filter(MoveSwarm::isComplete).isEmpty(); count++) {
+            Optional<Outcome> failed = last;
+            require(count < COMMANDS_MAX, () -> "The remedies lead to no receipt: " + failed);
+            boolean forces = last.filter(this::followRemedies).isPresent();
+            last = forces
+                    ? attempt(selection, count < faulty, true, Option.FINISH, Option.FORCE)
+                    : attempt(selection, count < faulty, true, Option.FINISH);
+            last.ifPresent(this::switchOver);
+        }
+        require(world.audit.moved.containsAll(topics), () -> "Only " + world.audit.moved + " have moved");
+    }
+
+    private static boolean isComplete(Outcome outcome) {
+        return outcome.state() == State.FINISHED && abandoned(outcome).findAny().isEmpty();
+    }
+
+    /** They only get a warning from a command that does not name them. */
+    private static Stream<Finding> abandoned(Outcome outcome) {
+        return outcome.warnings().stream().filter(warning -> warning.is(Code.ABANDONED));
+    }
+
+    /** Some applications take their time. */
+    private void switchOver(Outcome outcome) {
+        for (Application application : applications) {
+            if (outcome.receipts().stream().anyMatch(receipt -> receipt.topic().equals(application.topic))
+                    && !application.runsOn(world.next)
+                    && random.nextBoolean()) {
+                application.switchOver();
+            }
+        }
+        Map.of(
+                        Code.SOURCE_CHANGED, Reached.LATE_RECORDS_ACCEPTED,
+                        Code.OFFSETS_DIFFER, Reached.OTHER_OFFSETS_ACCEPTED,
+                        StatusCode.RETENTION_GAP, Reached.RETENTION_GAP_ACCEPTED)
+                .forEach((code, accepted) -> reach(
+                        accepted,
+                        outcome.state() == State.FINISHED
+                                && outcome.warnings().stream().anyMatch(warning -> warning.is(code))));
+    }
+
+    /** Returns whether the next command needs {@code --force}. */
+    private boolean followRemedies(Outcome outcome) {
+        boolean forces = false;
+        for (Finding error :
+                Stream.concat(outcome.errors().stream(), abandoned(outcome)).toList()) {
+            switch (error.fix()) {
+                case FORCE -> forces = true;
+                case START_OVER, SAVE_AND_START_OVER -> {
+                    require(
+                            hazard == Hazard.FOREIGN_WRITE || hazard == Hazard.ABANDONMENT,
+                            Invariant.NO_NEEDLESS_FAILURE,
+                            error::toString);
+                    startOver(error.topic());
+                }
+                case ABANDON -> require(false, Invariant.NO_NEEDLESS_FAILURE, error::toString);
+                case NONE -> forces |= error.is(Code.SOURCE_CHANGED);
+            }
+        }
+        return forces;
+    }
+
+    /** The operator tries it without saving anything first. */
+    private void startOver(String topic) {
+        Selection selection = only(List.of(topic));
+        Optional<Outcome> outcome = attempt(selection, random.nextBoolean(), false, Option.START_OVER, Option.YES);
+        if (outcome.filter(refused -> has(refused, Code.TARGET_TOPIC_USED)).isPresent()) {
+            reached.accept(Reached.LAST_COPY_KEPT);
+            world.audit.onSaved(topic);
+            world.next.delete(topic);
+            outcome = attempt(selection, false, false, Option.START_OVER, Option.YES);
+        }
+        reach(
+                Reached.STARTED_OVER,
+                outcome.filter(ended -> ended.state() == State.CAUGHT_UP).isPresent());
+    }
+
+    /** Empty if the command was killed. */
+    private Optional<Outcome> attempt(Selection selection, boolean faulty, boolean finishes, Option... options) {
+        boolean prompts = selection.equals(Selection.NONE) && options.length == 1 && random.nextInt(4) == 0;
+        MoveWorld.Command command = world.start(selection, MoveWorld.TIMEOUT_MS, prompts ? new Option[0] : options);
+        if (prompts) {
+            command.reply = new CompletableFuture<>();
+            world.simulated.scheduler().after(random.nextInt(10_000), () -> command.reply.complete(true));
+        }
+        faults.arm(
+                Stream.generate(() -> pick(kinds))
+                        .limit(faulty ? random.nextInt(1, 4) : 0)
+                        .toList(),
+                finishes && random.nextInt(4) > 0);
+        Optional<Outcome> outcome = command.await();
+        faults.end();
+        boolean finished =
+                outcome.filter(ended -> ended.state() == State.FINISHED).isPresent();
+        reach(
+                command.events.contains(Event.HANDING_OVER) ? Reached.KILLED_HANDOVER : Reached.KILLED_COPY,
+                outcome.isEmpty());
+        reach(Reached.FINISHED_AT_PROMPT, prompts && finished);
+        reach(Reached.JOINED_TOPIC, command.events.contains(Event.JOINED));
+        reach(Reached.LATE_RECORDS_COPIED, command.events.contains(Event.REOPENED) && finished);
+        outcome.filter(ended -> !faulty)
+                .ifPresent(ended -> require(
+                        Stream.of(Code.ERROR, Code.NO_PROGRESS, Code.SOURCE_IN_USE)
+                                .noneMatch(code -> has(ended, code)),
+                        () -> "A command without a fault ends with " + ended.errors()));
+        return outcome;
+    }
+
+    private static Selection only(List<String> topics) {
+        return new Selection(topics, List.of());
+    }
+
+    private static boolean has(Outcome outcome, Enum<?> code) {
+        return outcome.errors().stream().anyMatch(error -> error.is(code));
+    }
+
+    private <T> T pick(List<T> choices) {
+        return choices.get(random.nextInt(choices.size()));
+    }
+
+    private void reach(Reached what, boolean condition) {
+        if (condition) {
+            reached.accept(what);
+        }
+    }
+
+    private static void require(boolean holds, Supplier<String> otherwise) {
+        require(holds, Invariant.NO_DEAD_END, otherwise);
+    }
+
+    private static void require(boolean holds, Invariant invariant, Supplier<String> otherwise) {
+        Violation.require(holds, invariant, otherwise);
+    }
+}

@@ -1,0 +1,61 @@
+package io.kagami.mirror.move;
+
+import io.kagami.mirror.move.StoredMove.Stage;
+import io.kagami.mirror.move.core.End;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.move.Finding;
+import io.kagami.protocol.move.Finding.Code;
+import io.kagami.protocol.move.MoveRequest.Option;
+import io.kagami.protocol.move.MoveView.Event;
+import io.kagami.protocol.move.MoveView.Question;
+import io.kagami.protocol.move.Outcome.State;
+import io.kagami.protocol.move.Users;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+
+/** Ends the copy of unfinished topics, and restores their configs on the target unless somebody else uses them. */
+record Abandonment(MoveContext move) {
+    End run() {
+        List<String> names = move.chosen(Stage.COPYING, Stage.STARTING_OVER, Stage.ABANDONED);
+        if (names.isEmpty()) {
+            throw new Refused("No unfinished topic of the move is selected. Nothing was changed.");
+        }
+        move.confirm(Question.ABANDON, names);
+        move.view().tell(Event.ABANDONING, names);
+        boolean force = move.request().has(Option.FORCE);
+        Relay relay = move.relay();
+        Map<String, Relay.Topic> topics = relay.topics();
+        // A finish that was not confirmed has restored the configs already.
+        List<String> pushed = names.stream()
+                .filter(name -> topics.containsKey(name)
+                        && topics.get(name).isPushed()
+                        && !topics.get(name).isHandedOver())
+                .toList();
+        TargetCopies copies = new TargetCopies(move);
+        List<String> own = force ? List.of() : copies.own(pushed);
+        List<String> taken = force ? List.of() : TargetCopies.writtenByOthers(pushed, relay.topics());
+        List<String> others =
+                pushed.stream().filter(Predicate.not(taken::contains)).toList();
+        MirrorResponse response = relay.endPush(others, force);
+        List<Finding> failures = new ArrayList<>(Findings.failures(response, others));
+        failures.addAll(Findings.failures(relay.endPush(taken, true), taken));
+        move.warn(Findings.warnings(response));
+        move.warn(taken.stream()
+                .map(
+                        name -> Code.TARGET_TOPIC_USED.of(
+                                name,
+                                "the target's topic has records that this move has not written, so its configs stay as they are."
+                                        + " Unless another move finishes it, it keeps those of the copy, such as unlimited retention"))
+                .toList());
+        List<String> ended = Findings.without(names, failures);
+        if (!own.isEmpty()) {
+            copies.onEnded(own.stream().filter(ended::contains).toList());
+        }
+        move.setStage(ended, Stage.ABANDONED);
+        move.stopFetching(ended);
+        return new End(failures.isEmpty() ? State.ABANDONED : State.FAILED, ended, Users.NONE, failures);
+    }
+}

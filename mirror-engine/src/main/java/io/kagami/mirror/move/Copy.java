@@ -1,0 +1,199 @@
+package io.kagami.mirror.move;
+
+import io.kagami.mirror.move.StoredMove.Stage;
+import io.kagami.mirror.move.core.MoveState.Copied;
+import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.move.Backlog;
+import io.kagami.protocol.move.Finding;
+import io.kagami.protocol.move.MoveView.Event;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Begins the copy of the topics, and follows it. One that has failed holds back no other. */
+final class Copy {
+    /** A failure counts once it has outlasted a retry by this long. */
+    private static final long RETRY_MS = 2_000;
+
+    private final MoveContext move;
+    private final StoredMove stored;
+    private final SourceReader source;
+    private final LateRecords late;
+    private final Admission admission;
+    private final Progress progress = new Progress();
+    private final Set<String> everCaughtUp = new HashSet<>();
+    private final Map<String, Long> retriedAtMs = new HashMap<>();
+
+    /** Why topics could not start over. */
+    private final List<Finding> lasting = new ArrayList<>();
+
+    Copy(MoveContext move, SourceReader source, LateRecords late) {
+        this.move = move;
+        this.stored = move.stored();
+        this.source = source;
+        this.late = late;
+        this.admission = new Admission(move);
+    }
+
+    void prepare() {
+        move.plan().ifPresentOrElse(this::begin, this::readBeforeTheNode);
+        lasting.addAll(new StartOver(move).complete());
+        move.createAcls(List.of());
+    }
+
+    private void begin(Plan plan) {
+        move.view().tell(Event.PREPARING, plan.admitted());
+        admission.begin(plan);
+    }
+
+    /** The source's idle time then overlaps the start of the node. A failure shows again in the first round. */
+    private void readBeforeTheNode() {
+        try {
+            source.observe(move.source().existing(stored.topicsIn(Stage.COPYING)));
+        } catch (Refused e) {
+            move.view().retrying(e.getMessage());
+        }
+    }
+
+    /**
+     * Empty if a reopened topic has failed and is finished again, which outdates the reading.
+     *
+     * @param eagerly whether a finish waits for the source's silence
+     */
+    Optional<Copied> read(boolean eagerly) {
+        Predicate<String> selected = stored.selection().filter();
+        source.refresh(selected.or(stored.topics()::containsKey), eagerly);
+        Set<String> open = new TreeSet<>(stored.topicsIn(Stage.COPYING));
+        source.topics().stream()
+                .filter(name -> selected.test(name) && !stored.topics().containsKey(name))
+                .forEach(open::add);
+        Map<String, Relay.Topic> topics = admit(open);
+        Backlog backlog =
+                progress.update(topics, source.watch().stableEnds(open), this::bytesPerOffset, Pauses.nowMs());
+        retryOnce(topics);
+        List<Finding> failures = failures(topics);
+        if (late.giveUp(failures)) {
+            return Optional.empty();
+        }
+        Set<String> failed = failures.stream().map(Finding::topic).collect(Collectors.toSet());
+        move.report(failures);
+        prefer(open, failed);
+
+        List<String> wanted = open.stream().filter(move::isInScope).toList();
+        List<String> active = wanted.stream()
+                .filter(name -> !failed.contains(name) && !topics.get(name).isHandedOver())
+                .toList();
+        boolean caughtUp = active.stream().allMatch(progress::hasCaughtUp);
+        List<Finding> delays = delays(topics, active);
+        if (!caughtUp) {
+            move.view().copying(open.size(), backlog, delays.stream().limit(3).toList());
+        }
+        return Optional.of(new Copied(
+                wanted,
+                active,
+                caughtUp,
+                failures.stream()
+                        .filter(failure -> move.isInScope(failure.topic()))
+                        .toList(),
+                delays,
+                progress.advancedAtMs(),
+                backlog.remainingMs()));
+    }
+
+    /** Returns the state of each open topic. */
+    private Map<String, Relay.Topic> admit(Set<String> open) {
+        Map<String, Relay.Topic> all = move.relay().topics();
+        List<String> due = admission.due(open.stream()
+                .filter(name -> !all.getOrDefault(name, Relay.Topic.ABSENT).isPushed())
+                .toList());
+        if (!due.isEmpty()) {
+            admission.join(due, move.source().existing(due), source.readGroups());
+        }
+        Map<String, Relay.Topic> topics = new TreeMap<>();
+        open.forEach(name -> topics.put(name, all.getOrDefault(name, Relay.Topic.ABSENT)));
+        return topics;
+    }
+
+    private double bytesPerOffset(String topic) {
+        return stored.topics().containsKey(topic)
+                ? stored.topics().get(topic).bytesPerOffset()
+                : StoredMove.BYTES_PER_OFFSET;
+    }
+
+    /** The operator may have fixed the cause since an earlier command. */
+    private void retryOnce(Map<String, Relay.Topic> topics) {
+        List<String> failed = topics.keySet().stream()
+                .filter(name -> topics.get(name).isPushed()
+                        && !topics.get(name).failures().isEmpty()
+                        && !retriedAtMs.containsKey(name))
+                .toList();
+        move.relay()
+                .retry(failed.stream()
+                        .filter(name -> topics.get(name).failures().stream().noneMatch(Copy::isFinal))
+                        .toList());
+        failed.forEach(name -> retriedAtMs.put(name, Pauses.nowMs()));
+    }
+
+    /** A retry would only repeat the wait that has confirmed these. */
+    private static boolean isFinal(Notice failure) {
+        return failure.is(StatusCode.PUSH_TARGET_REPLACED) || failure.is(StatusCode.PUSH_DIFFERS);
+    }
+
+    private List<Finding> failures(Map<String, Relay.Topic> topics) {
+        List<Finding> failures = new ArrayList<>(lasting);
+        topics.forEach((name, topic) -> {
+            failures.addAll(admission.refusal(name));
+            if (retriedAtMs.containsKey(name)
+                    && Pauses.nowMs() - retriedAtMs.get(name) >= RETRY_MS
+                    && !topic.isHandedOver()) {
+                topic.failures().stream().limit(1).forEach(failure -> failures.add(Findings.of(name, failure)));
+            }
+            for (Notice note : topic.delays()) {
+                if (note.is(StatusCode.COMPACTION_GAP)) {
+                    failures.add(Findings.of(name, note));
+                } else if (note.is(StatusCode.RETENTION_GAP)) {
+                    move.lose(Findings.of(name, note));
+                }
+            }
+        });
+        return failures.stream().distinct().toList();
+    }
+
+    private List<Finding> delays(Map<String, Relay.Topic> topics, List<String> names) {
+        return names.stream()
+                .filter(name -> !progress.hasCaughtUp(name))
+                .flatMap(name -> topics.get(name).delays().stream()
+                        .filter(note -> Stream.of(
+                                        StatusCode.RETENTION_GAP,
+                                        StatusCode.PUSH_SKIPPED,
+                                        StatusCode.PUSH_OPEN_TRANSACTION)
+                                .noneMatch(note::is))
+                        .limit(1)
+                        .map(note -> Findings.of(name, note)))
+                .toList();
+    }
+
+    /** A threatened topic goes first until it has caught up once. A failed one must not hold back the others. */
+    private void prefer(Set<String> open, Set<String> failed) {
+        open.stream().filter(progress::hasCaughtUp).forEach(everCaughtUp::add);
+        List<String> lagging = open.stream()
+                .filter(name -> !failed.contains(name) && !everCaughtUp.contains(name))
+                .toList();
+        List<String> urgent = lagging.stream()
+                .filter(name -> stored.topics().containsKey(name)
+                        && stored.topics().get(name).urgent())
+                .toList();
+        move.relay().prefer(urgent.size() == lagging.size() ? List.of() : urgent);
+    }
+}

@@ -1,0 +1,186 @@
+package io.kagami.mirror.move;
+
+import io.kagami.mirror.move.StoredMove.Stage;
+import io.kagami.mirror.move.core.MoveState;
+import io.kagami.mirror.move.core.MoveState.Reply;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.move.Finding;
+import io.kagami.protocol.move.Finding.Fix;
+import io.kagami.protocol.move.MoveRequest.Option;
+import io.kagami.protocol.move.MoveView.Event;
+import io.kagami.protocol.move.Users;
+import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.use.StreamsTopics;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import org.apache.kafka.common.TopicPartition;
+
+/** The steps from a copy that has caught up to its handover. They wait until nobody uses the topics on the source. */
+final class Finish {
+    /** A drain that has to wait means that the source is in use again, which the next round shows. */
+    private static final long DRAIN_MS = 15_000;
+
+    private static final long HANDOVER_MS = 60_000;
+
+    /** What applications change. */
+    private record Positions(Map<TopicPartition, Long> ends, Map<String, Map<TopicPartition, Long>> offsets) {}
+
+    private final MoveContext move;
+    private final SourceReader source;
+    private final boolean force;
+
+    /** The topics whose missing records an earlier command has reported. */
+    private final List<String> reportedGaps;
+
+    /** Completes when the operator has asked to finish. Null until the prompt. */
+    private CompletableFuture<Boolean> reply;
+
+    /** As they were before the last successful drain, or null. */
+    private Positions drained;
+
+    private boolean handedOver;
+
+    Finish(MoveContext move, SourceReader source) {
+        this.move = move;
+        this.source = source;
+        this.force = move.request().has(Option.FORCE);
+        this.reportedGaps = gaps(move.stored().topicsIn(Stage.COPYING)).stream()
+                .map(Finding::topic)
+                .toList();
+    }
+
+    Reply askOperator() {
+        if (!move.view().mayPrompt()) {
+            return Reply.LEAVE;
+        }
+        if (reply == null) {
+            reply = move.view().awaitFinish();
+        }
+        return !reply.isDone() ? Reply.NONE : reply.join() ? Reply.FINISH : Reply.LEAVE;
+    }
+
+    /** Without a prompt, the outcome shows them. */
+    Users showUsers(List<String> topics) {
+        if (!move.view().mayPrompt()) {
+            source.readAll();
+            return source.users(topics, true);
+        }
+        source.refreshGroups(false);
+        Users users = source.users(topics, true);
+        move.view().caughtUp(topics.size(), users);
+        return users;
+    }
+
+    /**
+     * @param active those of the wanted topics that are not handed over
+     * @param first whether the applications' topics have yet to be checked, which takes many requests
+     */
+    MoveState.Applications findApplications(List<String> wanted, List<String> active, boolean first) {
+        GroupReader.Listing groups = source.refreshGroups(true);
+        if (!groups.denied().isEmpty()) {
+            return new MoveState.Applications(List.of(Planner.deniedGroups(groups)), Users.NONE, false);
+        }
+        List<Finding> refusals = new ArrayList<>(gaps(active));
+        refusals.removeIf(gap -> force && reportedGaps.contains(gap.topic()));
+        if (first) {
+            refusals.addAll(move.splitApplications(wanted, groups, settled()));
+        }
+        if (!refusals.isEmpty()) {
+            return new MoveState.Applications(refusals, Users.NONE, false);
+        }
+        Users users = source.users(active, !force);
+        move.view().awaiting(users);
+        return new MoveState.Applications(List.of(), users, positions(active).equals(drained));
+    }
+
+    /** The topics for which the applications of the finishing ones need not wait. */
+    private Predicate<String> settled() {
+        return move.request()
+                .selection()
+                .excluded()
+                .or(move.stored().selection().excluded())
+                .or(Set.copyOf(move.stored().topicsIn(Stage.FINISHED))::contains);
+    }
+
+    /** The operator must accept that records are missing. Kafka Streams deletes those of a repartition topic when it has processed them. */
+    private List<Finding> gaps(List<String> topics) {
+        return move.stored().losses(topics).stream()
+                .filter(loss -> loss.is(StatusCode.RETENTION_GAP) && !StreamsTopics.isRepartition(loss.topic()))
+                .map(loss -> new Finding(
+                        loss.code(), loss.topic(), loss.text() + ". The topic can finish without them", Fix.FORCE))
+                .toList();
+    }
+
+    /** Returns the failures. */
+    List<Finding> drain(List<String> topics) {
+        Positions before = positions(topics);
+        List<Finding> failures = Findings.failures(move.relay().drain(topics, within(DRAIN_MS)), topics);
+        drained = failures.isEmpty() ? before : null;
+        return move.report(failures);
+    }
+
+    /** By the readings so far. */
+    boolean isIdle(List<String> topics) {
+        return source.watch().isIdle(topics, !force);
+    }
+
+    /** Reads the source again. A new topic may belong to one of the applications. */
+    boolean isStillIdle(List<String> topics) {
+        Set<String> known = source.topics();
+        source.readAll();
+        return positions(topics).equals(drained) && isIdle(topics) && known.containsAll(source.topics());
+    }
+
+    /** The target refuses offsets for a group that has members. */
+    List<Finding> membersOnTarget() {
+        Set<String> moving = drained.offsets().keySet();
+        List<String> busy = force || moving.isEmpty()
+                ? List.of()
+                : GroupReader.read(move.target().wire(), moving::contains).groups().entrySet().stream()
+                        .filter(group -> !group.getValue().active().isEmpty())
+                        .map(Map.Entry::getKey)
+                        .toList();
+        return busy.isEmpty()
+                ? List.of()
+                : move.report(List.of(Findings.of(
+                        null, StatusCode.HANDOVER_TARGET_GROUPS.of(Printable.list(busy, Printable::of, 10)))));
+    }
+
+    /** Returns the failures. */
+    List<Finding> handOver(List<String> topics) {
+        move.view().tell(Event.HANDING_OVER, topics);
+        drained = null;
+        MirrorResponse response = move.relay().handOver(topics, within(HANDOVER_MS), force);
+        List<Finding> failures = Findings.failures(response, topics);
+        if (failures.isEmpty()) {
+            handedOver = true;
+            move.warn(Findings.warnings(response).stream()
+                    .map(warning -> warning.fix() == Fix.FORCE
+                            ? new Finding(warning.code(), warning.topic(), warning.text(), Fix.NONE)
+                            : warning)
+                    .toList());
+        } else if (failures.stream().noneMatch(Findings::isLasting)) {
+            move.report(failures);
+        }
+        return failures;
+    }
+
+    /** Whether this command has handed over any topic. */
+    boolean hasHandedOver() {
+        return handedOver;
+    }
+
+    private long within(long timeoutMs) {
+        return Math.min(timeoutMs, move.request().timeoutMs());
+    }
+
+    private Positions positions(List<String> topics) {
+        return new Positions(
+                source.watch().ends(topics), source.watch().groups().offsets(topics));
+    }
+}

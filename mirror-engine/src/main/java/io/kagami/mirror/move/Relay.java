@@ -1,0 +1,275 @@
+package io.kagami.mirror.move;
+
+import io.kagami.mirror.core.Permit;
+import io.kagami.protocol.MirrorMessages.AlterClusterMirrorRequest;
+import io.kagami.protocol.MirrorMessages.ApplyClusterMirrorsRequest;
+import io.kagami.protocol.MirrorMessages.ApplyClusterMirrorsResponse;
+import io.kagami.protocol.MirrorMessages.Body;
+import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
+import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
+import io.kagami.protocol.MirrorMessages.MirrorDefinition;
+import io.kagami.protocol.MirrorMessages.MirrorDescription;
+import io.kagami.protocol.MirrorMessages.MirrorDiff;
+import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
+import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
+import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerRequest;
+import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerResponse;
+import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.client.blocking.Wire;
+import io.kagami.protocol.ledger.LedgerJson;
+import io.kagami.protocol.ledger.Receipt;
+import io.kagami.protocol.status.CommandText;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.PushState;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The requests to the {@link BufferNode}. One of its mirrors fetches from the source, and the other pushes to the target. */
+final class Relay {
+    private static final String SOURCE = "source";
+    private static final String TARGET = "target";
+
+    /**
+     * One topic of the node.
+     *
+     * @param pushState null unless it is pushed
+     * @param problems why the target cannot be prepared or swept
+     */
+    record Topic(
+            boolean paused,
+            List<MirrorPartitionDescription> fetched,
+            String pushState,
+            List<MirrorPartitionDescription> pushed,
+            List<Notice> problems) {
+        static final Topic ABSENT = new Topic(false, List.of(), null, List.of(), List.of());
+
+        boolean exists() {
+            return !fetched.isEmpty();
+        }
+
+        boolean isPushed() {
+            return pushState != null;
+        }
+
+        boolean isHandedOver() {
+            return PushState.HANDED_OVER.name().equals(pushState);
+        }
+
+        boolean isFetching() {
+            return exists() && fetched.stream().allMatch(partition -> "MIRRORING".equals(partition.state()));
+        }
+
+        /** The failures that no retry will end. */
+        List<Notice> failures() {
+            return Stream.concat(fetched.stream(), pushed.stream())
+                    .filter(partition -> partition.error() != null && partition.retryAttempt() < 0)
+                    .map(partition -> partition.error().with(Notice.SUBJECTS, "partition " + partition.partition()))
+                    .toList();
+        }
+
+        /** Retried failures, and notes. */
+        List<Notice> delays() {
+            Stream<Notice> ofPartitions = Stream.concat(pushed.stream(), fetched.stream())
+                    .flatMap(partition -> Stream.concat(
+                            Stream.ofNullable(partition.retryAttempt() > 0 ? partition.error() : null),
+                            partition.notes() == null ? Stream.of() : partition.notes().stream()));
+            return Stream.concat(problems.stream(), ofPartitions).toList();
+        }
+    }
+
+    private final EmbeddedNode.Running node;
+    private final Permit[] pushOptions;
+    private List<String> preferred = List.of();
+
+    Relay(EmbeddedNode.Running node, boolean acceptsMarkers) {
+        this.node = node;
+        this.pushOptions = acceptsMarkers ? new Permit[] {Permit.ACCEPT_MARKERS} : new Permit[0];
+    }
+
+    /** Creates the mirrors, or gives them the present addresses and credentials. */
+    void define(Side source, Side target) {
+        var response = call(
+                PrivateApi.APPLY_CLUSTER_MIRRORS,
+                new ApplyClusterMirrorsRequest(List.of(definition(SOURCE, source), definition(TARGET, target)), false),
+                ApplyClusterMirrorsResponse.class);
+        for (MirrorDiff mirror : response.mirrors()) {
+            if (mirror.errorCode() != 0) {
+                throw new Refused("The client configuration of the " + mirror.mirror() + " cannot be used:\n"
+                        + mirror.errorMessage());
+            }
+        }
+        check(response.errorCode(), response.errorMessage());
+    }
+
+    private static MirrorDefinition definition(String name, Side side) {
+        Map<String, String> configs = side.mirrorConfigs();
+        configs.put("salvage", "false");
+        configs.put("config.sync.destructive", "apply");
+        configs.put("acls.exclude", "*");
+        configs.put("logins.exclude", ".*");
+        configs.put("failover.mode", "latest");
+        // The drain syncs them once more.
+        configs.put("groups.sync.interval.ms", "60000");
+        return new MirrorDefinition(name, configs);
+    }
+
+    /** While one of these topics lags, no other is fetched. */
+    void prefer(List<String> topics) {
+        if (!topics.equals(preferred)) {
+            String patterns =
+                    topics.stream().map(name -> name.replace(".", "[.]")).collect(Collectors.joining(","));
+            MirrorResponse response = call(
+                    PrivateApi.ALTER_CLUSTER_MIRROR,
+                    new AlterClusterMirrorRequest(
+                            SOURCE, Collections.singletonMap("priority.topics", topics.isEmpty() ? null : patterns)),
+                    MirrorResponse.class);
+            check(response.errorCode(), response.errorMessage());
+            preferred = topics;
+        }
+    }
+
+    Map<String, Topic> topics() {
+        var response = call(
+                PrivateApi.DESCRIBE_CLUSTER_MIRRORS,
+                new DescribeClusterMirrorsRequest(List.of(SOURCE, TARGET)),
+                DescribeClusterMirrorsResponse.class);
+        check(response.errorCode(), response.errorMessage());
+        response.mirrors().forEach(mirror -> check(mirror.errorCode(), mirror.errorMessage()));
+        Map<String, MirrorDescription> mirrors =
+                response.mirrors().stream().collect(Collectors.toMap(MirrorDescription::mirror, mirror -> mirror));
+        Map<String, MirrorTopicDescription> pushes = new HashMap<>();
+        Objects.requireNonNullElse(mirrors.get(TARGET).pushes(), List.<MirrorTopicDescription>of())
+                .forEach(push -> pushes.put(push.topic(), push));
+        Map<String, List<Notice>> problems = mirrors.get(TARGET).health().notes().stream()
+                .collect(Collectors.groupingBy(
+                        note -> note.values().getOrDefault(Notice.SUBJECTS, ""),
+                        Collectors.mapping(note -> note.with(Notice.SUBJECTS, null), Collectors.toList())));
+        Map<String, Topic> topics = new TreeMap<>();
+        for (MirrorTopicDescription topic : mirrors.get(SOURCE).topics()) {
+            MirrorTopicDescription push = pushes.get(topic.topic());
+            topics.put(
+                    topic.topic(),
+                    new Topic(
+                            "PAUSED".equals(topic.desiredState()),
+                            topic.partitions(),
+                            push == null ? null : push.desiredState(),
+                            push == null ? List.of() : push.partitions(),
+                            problems.getOrDefault(topic.topic(), List.of())));
+        }
+        return topics;
+    }
+
+    MirrorResponse start(Collection<String> topics) {
+        return send(PrivateApi.START_MIRROR_TOPICS, SOURCE, topics, null);
+    }
+
+    MirrorResponse pause(Collection<String> topics) {
+        return send(PrivateApi.PAUSE_MIRROR_TOPICS, SOURCE, topics, null);
+    }
+
+    MirrorResponse resume(Collection<String> topics) {
+        return send(PrivateApi.RESUME_MIRROR_TOPICS, SOURCE, topics, null);
+    }
+
+    /** Retries failed partitions. One that cannot be retried stays failed, which {@link #topics} shows. */
+    void retry(Collection<String> topics) {
+        send(PrivateApi.RECOVER_MIRROR_TOPICS, SOURCE, topics, null);
+        send(PrivateApi.RECOVER_MIRROR_TOPICS, TARGET, topics, null);
+    }
+
+    /** Empties the buffer, and fetches from the source's log start again. */
+    MirrorResponse refetch(Collection<String> topics) {
+        return send(PrivateApi.RECOVER_MIRROR_TOPICS, SOURCE, topics, null, Permit.RECOPY);
+    }
+
+    /** Drops topics that the source has deleted or recreated. */
+    MirrorResponse followReplacement(Collection<String> topics) {
+        return send(PrivateApi.ACCEPT_MIRROR_TOPICS, SOURCE, topics, null);
+    }
+
+    MirrorResponse planPush(Collection<String> topics) {
+        return send(
+                PrivateApi.PUSH_MIRROR_TOPICS,
+                TARGET,
+                topics,
+                null,
+                Stream.concat(Stream.of(pushOptions), Stream.of(Permit.DRY_RUN)).toArray(Permit[]::new));
+    }
+
+    MirrorResponse push(Collection<String> topics) {
+        return send(PrivateApi.PUSH_MIRROR_TOPICS, TARGET, topics, null, pushOptions);
+    }
+
+    /** @param force whether the target's configs stay as they are */
+    MirrorResponse endPush(Collection<String> topics, boolean force) {
+        return force
+                ? send(PrivateApi.PUSH_MIRROR_TOPICS, TARGET, topics, null, Permit.OFF, Permit.FORCE)
+                : send(PrivateApi.PUSH_MIRROR_TOPICS, TARGET, topics, null, Permit.OFF);
+    }
+
+    /** Syncs the group offsets and configs. It stops nothing. */
+    MirrorResponse drain(Collection<String> topics, long timeoutMs) {
+        return send(PrivateApi.STOP_MIRROR_TOPICS, SOURCE, topics, timeoutMs, Permit.DRAIN);
+    }
+
+    MirrorResponse handOver(Collection<String> topics, long timeoutMs, boolean force) {
+        return force
+                ? send(PrivateApi.HAND_OVER_MIRROR_TOPICS, TARGET, topics, timeoutMs, Permit.FORCE)
+                : send(PrivateApi.HAND_OVER_MIRROR_TOPICS, TARGET, topics, timeoutMs);
+    }
+
+    /** That of each topic's last handover. */
+    Map<String, Receipt> receipts() {
+        Map<String, Receipt> last = new HashMap<>();
+        for (long offset = 0; offset >= 0; ) {
+            var page = call(
+                    PrivateApi.READ_MIRROR_LEDGER,
+                    new ReadMirrorLedgerRequest(true, TARGET, List.of(), offset),
+                    ReadMirrorLedgerResponse.class);
+            check(page.errorCode(), page.errorMessage());
+            page.texts().stream().map(LedgerJson::readReceipt).forEach(receipt -> last.put(receipt.topic(), receipt));
+            offset = page.nextOffset();
+        }
+        return last;
+    }
+
+    private MirrorResponse send(
+            PrivateApi api, String mirror, Collection<String> topics, Long timeoutMs, Permit... options) {
+        if (topics.isEmpty()) {
+            return new MirrorResponse((short) 0, null, List.of(), List.of());
+        }
+        List<String> words = topics.stream().map(CommandText::onlyMatching).toList();
+        return call(
+                api,
+                new MirrorTopicsRequest(
+                        mirror,
+                        words,
+                        List.of(),
+                        Stream.of(options).map(Permit::option).toList(),
+                        null,
+                        timeoutMs,
+                        null),
+                MirrorResponse.class);
+    }
+
+    private static void check(short errorCode, String errorMessage) {
+        if (errorCode != 0) {
+            throw new Refused("The buffer has refused a request: " + Wire.sentence(errorCode, errorMessage));
+        }
+    }
+
+    /** The node ends an operation that makes no progress. */
+    private <B extends Body> B call(PrivateApi api, Body request, Class<B> response) {
+        return response.cast(node.serve(api, request).toCompletableFuture().join());
+    }
+}

@@ -1,0 +1,64 @@
+package io.kagami.protocol.move;
+
+import io.kagami.protocol.status.StatusCode;
+import java.util.stream.Stream;
+
+/**
+ * A refusal, a failure or a warning, in the words of a move.
+ *
+ * @param code that of a {@link Code}, a {@link StatusCode} or a Kafka error
+ * @param topic null if it concerns the whole move
+ */
+public record Finding(String code, String topic, String text, Fix fix) {
+    /** What the move finds itself. The names are published. */
+    public enum Code {
+        SAME_CLUSTER,
+        OTHER_CLUSTER,
+        NO_TOPIC,
+        SOURCE_DENIES,
+        TARGET_DENIES,
+        TARGET_UNSUPPORTED,
+        TARGET_TOPIC_USED,
+        GROUPS_MAY_BE_HIDDEN,
+        FEWER_REPLICAS,
+        RETENTION_MAY_WIN,
+        ACLS_MISSING,
+        USERS_MISSING,
+        APPLICATION_SPLIT,
+        STILL_MOVING,
+        ABANDONED,
+        SOURCE_IN_USE,
+        SOURCE_CHANGED,
+        OFFSETS_DIFFER,
+        NO_PROGRESS,
+        ERROR;
+
+        public Finding of(String topic, String text) {
+            return of(topic, text, Fix.NONE);
+        }
+
+        public Finding of(String topic, String text, Fix fix) {
+            return new Finding(name(), topic, text, fix);
+        }
+    }
+
+    /** The command that is printed after the text. */
+    public enum Fix {
+        NONE,
+        START_OVER,
+        /** The target may have the only copy of some records, which no command deletes. */
+        SAVE_AND_START_OVER,
+        ABANDON,
+        FORCE
+    }
+
+    public boolean is(Enum<?> other) {
+        return code.equals(other.name());
+    }
+
+    /** Whether it says how the target's topic differs from the source's although the move succeeds. The plan and the receipt name these. */
+    public boolean remains() {
+        return Stream.of(StatusCode.PUSH_HAS_MARKERS, StatusCode.PUSH_TIMESTAMP_TYPE, StatusCode.PUSH_CONFIG_DIFF)
+                .anyMatch(this::is);
+    }
+}

@@ -1,0 +1,67 @@
+package io.kagami.protocol.move;
+
+import io.kagami.protocol.client.ClientOptions;
+import io.kagami.protocol.security.MirrorLogin;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * What the operator has asked for.
+ *
+ * @param dir null in a dry run without one
+ */
+public record MoveRequest(
+        Path dir, Client source, Client target, Selection selection, Set<Option> options, long timeoutMs) {
+    /** The switches of {@code kagami move}. */
+    public enum Option {
+        ACLS,
+        NO_ACLS,
+        ACCEPT_MARKERS,
+        DRY_RUN,
+        YES,
+        FINISH,
+        ABANDON,
+        START_OVER,
+        FORCE
+    }
+
+    /** @param file null for a plaintext cluster */
+    public record Client(Path file, MirrorLogin login, ClientOptions options) {
+        private static final int FRAME_BYTES_MAX = 256 << 20;
+
+        /** On a busy machine, the first connection competes with the start of this JVM and of the node. */
+        private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(30);
+
+        /**
+         * @param config that of the file, with its stores embedded
+         * @throws IllegalArgumentException if the addresses or the config are invalid
+         */
+        public static Client of(String servers, Path file, Map<String, String> config) {
+            MirrorLogin login = new MirrorLogin(config);
+            ClientOptions options = new ClientOptions(
+                    List.of(servers.split(",")),
+                    config.getOrDefault("client.id", "kagami-move"),
+                    Duration.ofMillis(Long.parseLong(config.getOrDefault("request.timeout.ms", "30000"))),
+                    CONNECT_TIMEOUT,
+                    -1,
+                    FRAME_BYTES_MAX);
+            return new Client(file == null ? null : file.toAbsolutePath(), login, options.withSecurity(login.client()));
+        }
+
+        public String servers() {
+            return String.join(",", options.bootstrapServers());
+        }
+    }
+
+    public boolean has(Option option) {
+        return options.contains(option);
+    }
+
+    /** Whether the selection picks topics of an existing move, instead of defining the move. */
+    public boolean narrows() {
+        return has(Option.FINISH) || has(Option.ABANDON) || has(Option.START_OVER);
+    }
+}
