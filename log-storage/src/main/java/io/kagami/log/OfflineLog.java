@@ -312,9 +312,8 @@ final class OfflineLog implements PartitionLog, LogView {
 
     @Override
     public Cleaned compact(
-            Compactor compactor, long nowMs, LongSupplier bound, LongSupplier removalBound, Executor writer)
-            throws CleaningFailed, Pace.Stopped {
-        return compact(compactor, nowMs, () -> Math.min(bound.getAsLong(), removalBound.getAsLong()), writer);
+            Compactor compactor, long nowMs, LongSupplier bound, LongSupplier removalBound, Executor writer) {
+        throw refusal();
     }
 
     @Override

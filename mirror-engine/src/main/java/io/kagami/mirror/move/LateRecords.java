@@ -125,6 +125,7 @@ final class LateRecords {
                 move.warn(unrestored);
                 if (unrestored.isEmpty()) {
                     move.setStage(List.of(name), Stage.FINISHED);
+                    move.writeReceipt(List.of());
                     move.warn(List.of(new Finding(
                             failure.code(),
                             name,

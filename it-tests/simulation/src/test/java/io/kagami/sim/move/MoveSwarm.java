@@ -14,9 +14,11 @@ import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.Violation;
 import io.kagami.sim.world.World;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -67,6 +69,7 @@ final class MoveSwarm {
     private final Consumer<Reached> reached;
     private final SplittableRandom random;
     private final List<Application> applications = new ArrayList<>();
+    private final Set<Application> switching = new HashSet<>();
     private final MoveFaults faults;
     private final List<Fault> kinds;
     private final Hazard hazard;
@@ -196,13 +199,15 @@ final class MoveSwarm {
         return outcome.warnings().stream().filter(warning -> warning.is(Code.ABANDONED));
     }
 
-    /** Some applications take their time. */
+    /** Some applications take their time, and so start while a later command copies late records. */
     private void switchOver(Outcome outcome) {
         for (Application application : applications) {
             if (outcome.receipts().stream().anyMatch(receipt -> receipt.topic().equals(application.topic))
-                    && !application.runsOn(world.next)
-                    && random.nextBoolean()) {
-                application.switchOver();
+                    && random.nextBoolean()
+                    && switching.add(application)) {
+                world.simulated
+                        .scheduler()
+                        .after(random.nextInt(pick(List.of(1, 30_000))), application::switchOver);
             }
         }
         Map.of(

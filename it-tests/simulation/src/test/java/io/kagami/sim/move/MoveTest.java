@@ -5,10 +5,12 @@ import static io.kagami.protocol.move.MoveRequest.Option.FINISH;
 import static io.kagami.protocol.move.MoveRequest.Option.FORCE;
 import static io.kagami.protocol.move.MoveRequest.Option.START_OVER;
 import static io.kagami.protocol.move.MoveRequest.Option.YES;
+import static io.kagami.sim.move.MoveWorld.errors;
+import static io.kagami.sim.move.MoveWorld.finished;
 import static io.kagami.sim.move.MoveWorld.simulate;
+import static io.kagami.sim.move.MoveWorld.warnings;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.protocol.move.Finding;
 import io.kagami.protocol.move.MoveView.Event;
 import io.kagami.protocol.move.Outcome;
 import io.kagami.protocol.move.Outcome.State;
@@ -16,26 +18,16 @@ import io.kagami.protocol.move.Selection;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.source.WriteFault;
 import java.util.List;
+import java.util.Map;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
+import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.junit.jupiter.api.Test;
 
 /** Whole commands of a move. {@link MoveAudit} compares the clusters after each, so a scenario asserts only the decision. */
 class MoveTest {
     private static final String TOPIC = "orders";
-
-    private static List<String> errors(Outcome outcome) {
-        return outcome.errors().stream().map(Finding::code).toList();
-    }
-
-    private static List<String> warnings(Outcome outcome) {
-        return outcome.warnings().stream().map(Finding::code).toList();
-    }
-
-    private static Outcome finished(Outcome outcome) {
-        assertThat(outcome.state()).as("%s", outcome.errors()).isEqualTo(State.FINISHED);
-        return outcome;
-    }
 
     private static void copied(MoveWorld world) {
         world.create(TOPIC, 2);
@@ -113,6 +105,76 @@ class MoveTest {
             world.old.produce(world.old.log(TOPIC, 1));
             assertThat(errors(world.run(FINISH, FORCE))).containsExactly("SOURCE_CHANGED");
             assertThat(warnings(finished(world.run(FINISH, FORCE)))).containsExactly("SOURCE_CHANGED");
+        });
+    }
+
+    @Test
+    void anApplicationThatStartsWhileLateRecordsAreCopiedKeepsItsTopic() {
+        simulate(world -> {
+            moved(world);
+            world.old.produce(world.old.log(TOPIC, 0));
+            MoveWorld.Command command = world.start(FINISH);
+            world.faults = request -> {
+                if (request instanceof IncrementalAlterConfigsRequestData alter && !alter.validateOnly()) {
+                    world.faults = later -> WriteFault.NONE;
+                    world.simulated.scheduler().after(0, () -> new Application(world, TOPIC, false).writeToNewCluster(0));
+                }
+                return WriteFault.NONE;
+            };
+
+            Outcome outcome = command.await().orElseThrow();
+            assertThat(command.events).contains(Event.REOPENED);
+            assertThat(errors(outcome)).containsExactly("SOURCE_CHANGED");
+            assertThat(outcome.unfinished()).isEmpty();
+            assertThat(world.receiptTopics()).containsExactly(TOPIC);
+            world.audit.checkConfigs(TOPIC);
+        });
+    }
+
+    @Test
+    void aRecreatedSourceTopicLeavesTheLastCopyOnTheTarget() {
+        simulate(world -> {
+            copied(world);
+            Uuid copy = world.next.topics.get(TOPIC).id;
+            world.old.delete(TOPIC);
+            assertThat(errors(world.run(List.of(TOPIC), START_OVER, YES))).containsExactly("ERROR");
+            world.old.create(TOPIC, 2).partitions.forEach(log -> world.old.produce(log, 20));
+
+            assertThat(errors(world.run(FINISH))).containsExactly("TOPIC_RECREATED");
+            assertThat(errors(world.run(List.of(TOPIC), START_OVER, YES))).containsExactly("TARGET_TOPIC_USED");
+            assertThat(world.next.topics.get(TOPIC).id).isEqualTo(copy);
+        });
+    }
+
+    @Test
+    void aTopicThatSomebodyElseWritesIsAbandonedAsItIs() {
+        simulate(world -> {
+            copied(world);
+            new Application(world, TOPIC, false).writeToNewCluster(0);
+            Map<String, String> configs = world.nextApis.configs(TOPIC);
+
+            assertThat(warnings(world.run(ABANDON, YES))).containsExactly("TARGET_TOPIC_USED");
+            assertThat(world.nextApis.configs(TOPIC)).isEqualTo(configs);
+        });
+    }
+
+    @Test
+    void aCommandThatDiesWhileItAbandonsLeavesATopicThatCanFinish() {
+        simulate(world -> {
+            copied(world);
+            MoveWorld.Command command = world.start(ABANDON, YES);
+            world.faults = request -> {
+                // The move reads the target's end offsets once its push has ended.
+                if (request instanceof ListOffsetsRequestData
+                        && !world.nextApis.configs(TOPIC).get("retention.ms").equals("-1")) {
+                    world.simulated.scheduler().after(0, command.process::kill);
+                }
+                return WriteFault.NONE;
+            };
+
+            assertThat(command.await()).isEmpty();
+            world.faults = request -> WriteFault.NONE;
+            finished(world.run(FINISH));
         });
     }
 

@@ -198,7 +198,7 @@ final class MoveWorld {
         this.nextApis = new Target(next);
         this.machine = simulated.newMachine("operator", DISK);
         this.audit = new MoveAudit(this);
-        next.versionsMax.put(ApiKeys.HEARTBEAT, 4);
+        next.versionsMax.putAll(Map.of(ApiKeys.HEARTBEAT, 4, ApiKeys.CREATE_ACLS, 3, ApiKeys.DESCRIBE_CLUSTER, 1));
         old.holes = 0;
         next.holes = 0;
         nextApis.cleaners.enable(true);
@@ -265,6 +265,19 @@ final class MoveWorld {
     void copyAll() {
         Outcome outcome = run(List.of("all"), Option.YES);
         assertThat(outcome.state()).as("%s", outcome).isEqualTo(Outcome.State.CAUGHT_UP);
+    }
+
+    static List<String> errors(Outcome outcome) {
+        return outcome.errors().stream().map(Finding::code).toList();
+    }
+
+    static List<String> warnings(Outcome outcome) {
+        return outcome.warnings().stream().map(Finding::code).toList();
+    }
+
+    static Outcome finished(Outcome outcome) {
+        assertThat(outcome.state()).as("%s", outcome.errors()).isEqualTo(Outcome.State.FINISHED);
+        return outcome;
     }
 
     /** Returns -1 if the group has none. */

@@ -9,6 +9,8 @@ import java.util.stream.IntStream;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.CreateAclsRequestData;
+import org.apache.kafka.common.message.CreateAclsResponseData;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
 import org.apache.kafka.common.message.CreatePartitionsResponseData;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
@@ -18,6 +20,8 @@ import org.apache.kafka.common.message.DeleteRecordsResponseData;
 import org.apache.kafka.common.message.DeleteTopicsRequestData;
 import org.apache.kafka.common.message.DeleteTopicsResponseData;
 import org.apache.kafka.common.message.DeleteTopicsResponseData.DeletableTopicResult;
+import org.apache.kafka.common.message.DescribeAclsResponseData;
+import org.apache.kafka.common.message.DescribeClusterResponseData;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.DescribeLogDirsResponseData;
@@ -67,6 +71,10 @@ record TargetApis(Source source, Target target, int self) {
             case DESCRIBE_GROUPS ->
                 source.groups.describe(
                         self, (DescribeGroupsRequestData) request, target.operations(ResourceType.GROUP));
+            case CREATE_ACLS -> createAcls((CreateAclsRequestData) request);
+            case DESCRIBE_CLUSTER ->
+                new DescribeClusterResponseData()
+                        .setClusterAuthorizedOperations(target.operations(ResourceType.CLUSTER));
             case HEARTBEAT ->
                 new HeartbeatResponseData()
                         .setErrorCode((target.allows(ResourceType.GROUP, AclOperation.READ)
@@ -78,6 +86,26 @@ record TargetApis(Source source, Target target, int self) {
                         self, (OffsetCommitRequestData) request, target.allows(ResourceType.GROUP, AclOperation.READ));
             default -> asSource(request);
         };
+    }
+
+    /** They are only listed, and decide nothing. */
+    private ApiMessage createAcls(CreateAclsRequestData request) {
+        var body = new CreateAclsResponseData();
+        for (var acl : request.creations()) {
+            source.acls
+                    .resources()
+                    .add(new DescribeAclsResponseData.DescribeAclsResource()
+                            .setResourceType(acl.resourceType())
+                            .setResourceName(acl.resourceName())
+                            .setPatternType(acl.resourcePatternType())
+                            .setAcls(List.of(new DescribeAclsResponseData.AclDescription()
+                                    .setPrincipal(acl.principal())
+                                    .setHost(acl.host())
+                                    .setOperation(acl.operation())
+                                    .setPermissionType(acl.permissionType()))));
+            body.results().add(new CreateAclsResponseData.AclCreationResult());
+        }
+        return body;
     }
 
     private ApiMessage asSource(ApiMessage request) {
