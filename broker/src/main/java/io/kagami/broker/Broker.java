@@ -109,8 +109,8 @@ public final class Broker implements AutoCloseable {
     private final BoundAddresses bound;
     private final BrokerOptions options;
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-    private final Meters meters = new Meters(registry);
     private final Scrape exposition = new Scrape(registry);
+    private final Meters meters = new Meters(registry);
     private final AtomicReference<Handler> apis = new AtomicReference<>();
     private final NodeHealth health;
     private final NodeFiles files = new NodeFiles();

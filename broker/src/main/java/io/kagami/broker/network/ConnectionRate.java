@@ -1,6 +1,6 @@
 package io.kagami.broker.network;
 
-import java.util.concurrent.TimeUnit;
+import io.kagami.broker.node.TokenBucket;
 
 /**
  * How many connections may come in a second, on average over {@value #WINDOW_SECONDS} of them as in Apache Kafka: a crowd after quiet times is let in
@@ -9,11 +9,10 @@ import java.util.concurrent.TimeUnit;
 public final class ConnectionRate {
     static final int WINDOW_SECONDS = 10;
 
-    private static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(WINDOW_SECONDS);
-
     private int perSecond;
-    private long paidNanos;
-    private boolean begun;
+
+    /** Null before the first connection. */
+    private TokenBucket bucket;
 
     public ConnectionRate(int perSecond) {
         this.perSecond = perSecond;
@@ -31,11 +30,7 @@ public final class ConnectionRate {
      * @return nanoseconds that it has to wait, 0 = none
      */
     synchronized long admit(long nowNanos) {
-        if (!begun || paidNanos - nowNanos < -WINDOW_NANOS) {
-            paidNanos = nowNanos - WINDOW_NANOS;
-            begun = true;
-        }
-        paidNanos += TimeUnit.SECONDS.toNanos(1) / perSecond;
-        return Math.max(0, paidNanos - nowNanos);
+        bucket = (bucket == null ? TokenBucket.full(WINDOW_SECONDS, nowNanos) : bucket).charge(1, perSecond, nowNanos);
+        return bucket.throttleNanos();
     }
 }

@@ -1,2 +1,2 @@
-/** The clocks and the heap plan of this node. */
+/** The clocks and the heap plan of this node, and the token bucket of its rate limits. */
 package io.kagami.broker.node;

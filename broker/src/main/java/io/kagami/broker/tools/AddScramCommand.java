@@ -1,7 +1,5 @@
 package io.kagami.broker.tools;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.ConfigFault;
 import io.kagami.broker.Main;
@@ -16,12 +14,12 @@ import io.kagami.broker.tools.command.CommandSyntax;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.command.StorageOptions;
+import io.kagami.protocol.config.TextFile;
 import io.kagami.protocol.security.ScramCredentials;
 import io.kagami.raft.StoreFault;
-import java.io.BufferedReader;
 import java.io.FileInputStream;
 import java.io.IOException;
-import java.io.InputStreamReader;
+import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -76,15 +74,14 @@ public final class AddScramCommand {
         String password;
         if (file.isEmpty() && System.console() != null) {
             char[] typed = System.console().readPassword("Password: ");
-            password = typed == null ? null : new String(typed);
+            password = typed == null ? "" : new String(typed);
         } else {
-            try (BufferedReader in = new BufferedReader(
-                    new InputStreamReader(file.isEmpty() ? System.in : new FileInputStream(file), UTF_8))) {
-                password = in.readLine();
+            try (InputStream in = file.isEmpty() ? System.in : new FileInputStream(file)) {
+                password = TextFile.firstLine(in, file.isEmpty() ? "standard input" : Printable.of(file));
             }
         }
-        password = password == null ? "" : password.replaceFirst("^\uFEFF", "");
-        if (password.isEmpty() || password.contains("\uFFFD") || password.contains("\0")) {
+        // The console puts U+FFFD for bytes that the locale does not have.
+        if (password.isEmpty() || password.contains("\uFFFD")) {
             throw new IllegalArgumentException(
                     "the password is empty or not UTF-8; pass it as one line on standard input or in --password-file");
         }

@@ -1,13 +1,12 @@
 package io.kagami.cli.view;
 
+import io.kagami.protocol.command.Sizes;
 import java.util.Locale;
 
 /** Numbers as people read them; what is unknown (below zero) is a question mark, never a zero. */
 public final class Numbers {
     /** What stands for a value that is not known. */
     public static final String UNKNOWN = "?";
-
-    private static final String[] UNITS = {"B", "KiB", "MiB", "GiB", "TiB"};
 
     private Numbers() {}
 
@@ -21,16 +20,7 @@ public final class Numbers {
     }
 
     public static String bytes(long bytes) {
-        if (bytes < 0) {
-            return UNKNOWN;
-        }
-        double value = bytes;
-        int unit = 0;
-        while (value >= 1024 && unit < UNITS.length - 1) {
-            value /= 1024;
-            unit++;
-        }
-        return unit == 0 ? bytes + " B" : String.format(Locale.ROOT, "%.1f %s", value, UNITS[unit]);
+        return bytes < 0 ? UNKNOWN : Sizes.format(bytes);
     }
 
     /** A rate in MB/s (10^6 bytes), or a question mark. */

@@ -7,7 +7,10 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** Measures the terminal on standard output with {@code stty size}, since Java has no API for it. Thread-safe. */
+/**
+ * Measures the terminal on standard output with {@code stty size}, which takes 20 ms. JLine's {@code Terminal} takes 130 ms to open, and has no size if
+ * standard input is a pipe. Thread-safe.
+ */
 final class SttySize implements Supplier<TerminalSize> {
     private static final long REUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final long TIMEOUT_SECONDS = 2;

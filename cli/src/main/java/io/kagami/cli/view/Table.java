@@ -1,5 +1,6 @@
 package io.kagami.cli.view;
 
+import io.kagami.protocol.command.Columns;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -7,8 +8,6 @@ import java.util.stream.Stream;
 
 /** Rows under headings; columns are as wide as their widest cell, numbers are right-aligned, and control characters are escaped. */
 public final class Table {
-    private static final String GAP = "  ";
-
     private final List<String> headings;
     private final List<List<String>> rows = new ArrayList<>();
 
@@ -43,20 +42,7 @@ public final class Table {
 
     /** Heading line first; no line ends in a space. */
     public List<String> lines() {
-        int[] widths = new int[headings.size()];
-        boolean[] right = new boolean[headings.size()];
-        for (int column = 0; column < widths.length; column++) {
-            int at = column;
-            widths[column] = headings.get(column).length();
-            right[column] = !rows.isEmpty() && rows.stream().allMatch(row -> isNumber(row.get(at)));
-            for (List<String> row : rows) {
-                widths[column] = Math.max(widths[column], row.get(column).length());
-            }
-        }
-        List<String> lines = new ArrayList<>();
-        lines.add(line(headings, widths, right));
-        rows.forEach(row -> lines.add(line(row, widths, right)));
-        return lines;
+        return new ArrayList<>(Columns.align(headings, rows));
     }
 
     /** For a last column of sentences. Each is wrapped below the consecutive rows that have it. */
@@ -70,24 +56,9 @@ public final class Table {
             lines.add(aligned.get(i + 1));
             String text = rows.get(i).get(last);
             if (i + 1 == rows.size() || !text.equals(rows.get(i + 1).get(last))) {
-                lines.addAll(Answer.hanging(screen, GAP, text));
+                lines.addAll(Answer.hanging(screen, Columns.GAP, text));
             }
         }
         return lines;
-    }
-
-    private static String line(List<String> cells, int[] widths, boolean[] right) {
-        StringBuilder line = new StringBuilder();
-        for (int column = 0; column < widths.length; column++) {
-            String pad = " ".repeat(widths[column] - cells.get(column).length());
-            line.append(column == 0 ? "" : GAP);
-            line.append(right[column] ? pad + cells.get(column) : cells.get(column) + pad);
-        }
-        return line.toString().stripTrailing();
-    }
-
-    /** Also true for what stands in for a number: {@code -} and {@code ?}; and for a number with a unit behind it. */
-    private static boolean isNumber(String cell) {
-        return cell.matches("[-?]|-?[0-9][0-9,.]*( ?[A-Za-z%][A-Za-z/]*)?");
     }
 }

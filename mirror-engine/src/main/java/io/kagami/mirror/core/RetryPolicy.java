@@ -1,5 +1,7 @@
 package io.kagami.mirror.core;
 
+import io.kagami.protocol.client.Backoff;
+
 /**
  * Backoff of a partition's own errors: doubling with full jitter.
  *
@@ -33,11 +35,7 @@ public record RetryPolicy(long initialMs, long maxMs, int maxAttempts) {
 
     /** Full jitter: uniform between 1 ms and the doubled bound. */
     public static long backoffMs(int attempt, long initialMs, long maxMs, double jitter) {
-        int doublings = Math.max(0, attempt - 1);
-        long bound = maxMs;
-        if (doublings < Long.numberOfLeadingZeros(initialMs) - 1) {
-            bound = Math.min(maxMs, initialMs << doublings);
-        }
+        long bound = Backoff.doubledMs(initialMs, Math.max(0, attempt - 1), maxMs);
         return Math.max(1, (long) Math.ceil(bound * jitter));
     }
 }

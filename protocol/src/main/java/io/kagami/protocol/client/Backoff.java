@@ -3,10 +3,9 @@ package io.kagami.protocol.client;
 import java.util.random.RandomGenerator;
 
 /** How long to wait before the next connect: 100 ms, doubled up to 5 s, each 20 % up or down so that clients do not march in step. */
-final class Backoff {
+public final class Backoff {
     static final long FIRST_MS = 100;
     static final long MAX_MS = 5_000;
-    private static final int DOUBLINGS_MAX = 6;
     private static final double JITTER = 0.2;
 
     private final RandomGenerator random;
@@ -17,8 +16,13 @@ final class Backoff {
         this.random = random;
     }
 
+    /** The pause of every exponential backoff, before its jitter. Kafka's {@code ExponentialBackoff} draws random numbers that the simulation cannot replay. */
+    public static long doubledMs(long firstMs, int doublings, long maxMs) {
+        return doublings < Long.numberOfLeadingZeros(firstMs) - 1 ? Math.min(maxMs, firstMs << doublings) : maxMs;
+    }
+
     synchronized void failed(long nowNanos) {
-        long base = Math.min(MAX_MS, FIRST_MS << Math.min(failures, DOUBLINGS_MAX));
+        long base = doubledMs(FIRST_MS, failures, MAX_MS);
         failures++;
         double factor = 1 + JITTER * (2 * random.nextDouble() - 1);
         notBeforeNanos = nowNanos + (long) (base * factor * 1e6);

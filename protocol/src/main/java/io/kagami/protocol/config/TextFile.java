@@ -1,19 +1,25 @@
 package io.kagami.protocol.config;
 
+import java.io.BufferedReader;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.Charset;
-import java.nio.charset.StandardCharsets;
+import java.nio.charset.CharacterCodingException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.Arrays;
+import java.util.Objects;
+import org.yaml.snakeyaml.reader.UnicodeReader;
 
-/** Reads a small text file in UTF-8, UTF-16 or Latin-1. */
+/** Reads a user's small text file: UTF-8, or UTF-16 with a byte order mark. Every failure is an {@link InvalidConfig}. */
 public final class TextFile {
     private static final int BYTES_MAX = 4 << 20;
-    private static final String UTF8_BOM_AS_LATIN1 = "\u00ef\u00bb\u00bf";
+    private static final String REMEDY = "; save it as UTF-8 text";
+
+    private interface Reading {
+        String from(BufferedReader in) throws IOException;
+    }
 
     private TextFile() {}
 
@@ -26,36 +32,49 @@ public final class TextFile {
         byte[] bytes;
         try (InputStream in = Files.newInputStream(file)) {
             bytes = in.readNBytes(bytesMax + 1);
-        } catch (NoSuchFileException e) {
-            throw new InvalidConfig(subject + " does not exist (no such file)", e);
-        } catch (AccessDeniedException e) {
-            throw new InvalidConfig(subject + " cannot be read: permission denied", e);
         } catch (IOException e) {
-            throw new InvalidConfig(
-                    subject + " cannot be read: " + ConfigText.escape(String.valueOf(e.getMessage())), e);
+            throw unreadable(subject, e);
         }
         if (bytes.length > bytesMax) {
             throw new InvalidConfig(
                     subject + " is larger than " + (bytesMax >> 20) + " MiB; check that it is the right file");
         }
-        String text = new String(bytes, charset(bytes));
-        if (text.indexOf(0) >= 0) {
-            throw new InvalidConfig(subject + " is binary or mixes encodings; save it as UTF-8 text");
-        }
-        // Concatenated files have a byte order mark at the start of each part.
-        return text.replaceAll("(?m)^(\ufeff|" + UTF8_BOM_AS_LATIN1 + ")", "");
+        return decode(new ByteArrayInputStream(bytes), subject, BufferedReader::readAllAsString);
     }
 
-    private static Charset charset(byte[] bytes) {
-        if (bytes.length >= 2) {
-            if ((bytes[0] == (byte) 0xff && bytes[1] == (byte) 0xfe) || bytes[1] == 0) {
-                return StandardCharsets.UTF_16LE;
-            }
-            if ((bytes[0] == (byte) 0xfe && bytes[1] == (byte) 0xff) || bytes[0] == 0) {
-                return StandardCharsets.UTF_16BE;
-            }
+    /** Does not wait for the stream to end. Empty if it has no line. */
+    public static String firstLine(InputStream in, String subject) {
+        return decode(in, subject, reader -> Objects.requireNonNullElse(reader.readLine(), ""));
+    }
+
+    private static String decode(InputStream in, String subject, Reading reading) {
+        String text;
+        try {
+            text = reading.from(new BufferedReader(new UnicodeReader(in)));
+        } catch (IOException e) {
+            throw unreadable(subject, e);
         }
-        byte[] roundTrip = new String(bytes, StandardCharsets.UTF_8).getBytes(StandardCharsets.UTF_8);
-        return Arrays.equals(bytes, roundTrip) ? StandardCharsets.UTF_8 : StandardCharsets.ISO_8859_1;
+        // Both are valid Unicode, and would become an invisible part of a key or a password.
+        if (text.indexOf(0) >= 0) {
+            throw new InvalidConfig(subject
+                    + " has NUL bytes, as a binary file, UTF-32 or UTF-16 without a byte order mark has" + REMEDY);
+        }
+        int mark = text.indexOf('\ufeff');
+        if (mark >= 0) {
+            throw new InvalidConfig(subject + " has a stray byte order mark in line "
+                    + text.substring(0, mark + 1).lines().count() + ", as joined files do; remove it");
+        }
+        return text;
+    }
+
+    private static InvalidConfig unreadable(String subject, IOException failure) {
+        String cause = switch (failure) {
+            case NoSuchFileException _ -> " does not exist (no such file)";
+            case AccessDeniedException _ -> " cannot be read: permission denied";
+            case CharacterCodingException _ ->
+                " is binary, or has another encoding than UTF-8, such as Latin-1" + REMEDY;
+            default -> " cannot be read: " + ConfigText.escape(String.valueOf(failure.getMessage()));
+        };
+        return new InvalidConfig(subject + cause, failure);
     }
 }

@@ -10,7 +10,10 @@ import java.security.PublicKey;
 import java.util.Base64;
 import java.util.stream.Stream;
 
-/** Converts a private key from PKCS#1 (RSA) or SEC1 (EC), which the JDK cannot read, to PKCS#8. */
+/**
+ * Converts a private key from PKCS#1 (RSA) or SEC1 (EC), which the JDK cannot read, to PKCS#8. The key itself is only wrapped. Bouncy Castle's
+ * {@code PEMParser} would do this with three jars of 9.5 MB, a sixth of the distribution's libraries.
+ */
 final class Pkcs8 {
     private static final int SEQUENCE = 0x30;
     private static final int OCTET_STRING = 0x04;

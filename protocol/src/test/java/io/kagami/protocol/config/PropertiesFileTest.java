@@ -23,15 +23,7 @@ class PropertiesFileTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "UTF-8, false",
-        "UTF-8, true",
-        "ISO-8859-1, false",
-        "UTF-16LE, true",
-        "UTF-16BE, true",
-        "UTF-16LE, false",
-        "UTF-16BE, false"
-    })
+    @CsvSource({"UTF-8, false", "UTF-8, true", "UTF-16LE, true", "UTF-16BE, true"})
     void everyEncodingGivesTheSameValues(Charset charset, boolean bom) throws IOException {
         String text = (bom ? "\ufeff" : "") + "a.b = caf\u00e9 \r\n# comment \\\r\nc.d: 1,\\\r\n  2\r\ne.f=";
         Path path = Files.writeString(dir.resolve("f"), text, charset);
@@ -39,6 +31,15 @@ class PropertiesFileTest {
         assertThat(file.values()).isEqualTo(Map.of("a.b", "caf\u00e9", "c.d", "1,2", "e.f", ""));
         assertThat(file.where("e.f")).isEqualTo(path + ":5");
         assertThat(file.warnings()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"ISO-8859-1, caf\u00e9", "UTF-16LE, a", "UTF-16BE, a", "UTF-32LE, a", "UTF-8, a\ufeffb"})
+    void otherBytesAreRefusedAndNotGuessed(Charset charset, String value) throws IOException {
+        Path path = Files.writeString(dir.resolve("f"), "a.b=" + value, charset);
+        assertThatThrownBy(() -> PropertiesFile.read(path))
+                .isInstanceOf(InvalidConfig.class)
+                .hasMessageContaining(path.toString());
     }
 
     @Test

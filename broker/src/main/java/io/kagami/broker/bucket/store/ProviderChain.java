@@ -29,8 +29,10 @@ import software.amazon.awssdk.profiles.ProfileProperty;
 import software.amazon.awssdk.utils.SdkAutoCloseable;
 
 /**
- * The providers of the AWS SDK's default chain, in its order. As there, the first one that has keys is kept. The SDK's own chain reports failures only
- * as text, which can quote a profile, a token or the output of a credential process. This one explains them by type and error code. Thread-safe.
+ * The providers of the AWS SDK's default chain, in its order. As there, the first one that has keys is kept. Thread-safe.
+ *
+ * <p>{@code DefaultCredentialsProvider} reports failures only as text, which can quote a profile, a token or the output of a credential process, and so must
+ * not be shown. With it, the 11 failures of {@code ProviderChainIT} would get one message without AWS's error code, and an outage of STS would not be retried.
  */
 final class ProviderChain {
     /** @param explanation is empty if the provider may merely be unused */

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.utils.internals.ByteUtils;
 
 /** Reads what {@link ByteWriter} wrote; a length or count that exceeds the bytes that remain is refused before anything is allocated. */
 public final class ByteReader {
@@ -36,19 +37,12 @@ public final class ByteReader {
 
     public String string() {
         int length = in.getInt();
-        if (length == -1) {
-            return null;
-        }
-        byte[] utf8 = new byte[checked(length)];
-        in.get(utf8);
-        return new String(utf8, StandardCharsets.UTF_8);
+        return length == -1 ? null : text(length);
     }
 
     /** A copy, which outlives the input. */
     public ByteBuffer bytes() {
-        byte[] copy = new byte[checked(in.getInt())];
-        in.get(copy);
-        return ByteBuffer.wrap(copy);
+        return ByteBuffer.wrap(raw(in.getInt()));
     }
 
     public Uuid uuid() {
@@ -76,6 +70,78 @@ public final class ByteReader {
 
     public int remaining() {
         return in.remaining();
+    }
+
+    /** The next byte, without moving on. */
+    public byte peek() {
+        return in.duplicate().get();
+    }
+
+    /** A second reader at the same position. */
+    public ByteReader fork() {
+        return new ByteReader(in.duplicate());
+    }
+
+    /** Consumes the remaining bytes. */
+    public ByteBuffer rest() {
+        return ByteBuffer.wrap(raw(in.remaining()));
+    }
+
+    // Kafka's layouts. Those of flexible versions are compact.
+
+    public int uvarint() {
+        return ByteUtils.readUnsignedVarint(in);
+    }
+
+    public String kafkaString(boolean compact) {
+        String value = nullableKafkaString(compact);
+        if (value == null) {
+            throw new IllegalArgumentException("null string where none is allowed");
+        }
+        return value;
+    }
+
+    public String nullableKafkaString(boolean compact) {
+        int length = compact ? uvarint() - 1 : int16();
+        return length < 0 ? null : text(length);
+    }
+
+    public byte[] kafkaBytes(boolean compact) {
+        return raw(compact ? uvarint() - 1 : int32());
+    }
+
+    /** The number of an array's elements, each of which needs at least {@code elementBytesMin}. */
+    public int count(boolean compact, int elementBytesMin) {
+        int count = checked(compact ? uvarint() - 1 : int32());
+        if (count > in.remaining() / elementBytesMin) {
+            throw new BufferUnderflowException();
+        }
+        return count;
+    }
+
+    /** Reads all tagged fields, and returns the content of the wanted one, or null. */
+    public ByteReader tag(int wanted) {
+        ByteReader found = null;
+        for (int left = uvarint(); left > 0; left--) {
+            int tag = uvarint();
+            byte[] content = raw(uvarint());
+            found = tag == wanted ? new ByteReader(ByteBuffer.wrap(content)) : found;
+        }
+        return found;
+    }
+
+    public void skipTags() {
+        tag(-1);
+    }
+
+    private String text(int length) {
+        return new String(raw(length), StandardCharsets.UTF_8);
+    }
+
+    private byte[] raw(int length) {
+        byte[] copy = new byte[checked(length)];
+        in.get(copy);
+        return copy;
     }
 
     private int checked(int length) {

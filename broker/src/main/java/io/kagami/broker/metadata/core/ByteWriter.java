@@ -8,52 +8,46 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.utils.internals.ByteUtils;
 
-/** Big-endian numbers, UTF-8 strings with a length (-1 = null), collections with a count, in a buffer that grows. */
+/**
+ * Big-endian numbers, UTF-8 strings with an int32 length (-1 = null), collections with a count, and Kafka's layouts, in a buffer that doubles. Kafka's
+ * {@code ByteBufferOutputStream} grows by a tenth, and so would copy a snapshot ten times over.
+ */
 public final class ByteWriter {
-    private byte[] bytes = new byte[256];
-    private int size;
+    private ByteBuffer buffer = ByteBuffer.allocate(128);
 
     public ByteWriter int8(int value) {
-        room(1);
-        bytes[size++] = (byte) value;
+        room(Byte.BYTES).put((byte) value);
         return this;
     }
 
     public ByteWriter int16(int value) {
-        return int8(value >> 8).int8(value);
+        room(Short.BYTES).putShort((short) value);
+        return this;
     }
 
     public ByteWriter int32(int value) {
-        room(Integer.BYTES);
-        bytes[size++] = (byte) (value >> 24);
-        bytes[size++] = (byte) (value >> 16);
-        bytes[size++] = (byte) (value >> 8);
-        bytes[size++] = (byte) value;
+        room(Integer.BYTES).putInt(value);
         return this;
     }
 
     public ByteWriter int64(long value) {
-        return int32((int) (value >> 32)).int32((int) value);
-    }
-
-    public ByteWriter string(String value) {
-        if (value == null) {
-            return int32(-1);
-        }
-        byte[] utf8 = value.getBytes(StandardCharsets.UTF_8);
-        int32(utf8.length);
-        room(utf8.length);
-        System.arraycopy(utf8, 0, bytes, size, utf8.length);
-        size += utf8.length;
+        room(Long.BYTES).putLong(value);
         return this;
     }
 
+    public ByteWriter raw(byte[] value) {
+        room(value.length).put(value);
+        return this;
+    }
+
+    public ByteWriter string(String value) {
+        return value == null ? int32(-1) : bytes(ByteBuffer.wrap(value.getBytes(StandardCharsets.UTF_8)));
+    }
+
     public ByteWriter bytes(ByteBuffer value) {
-        int32(value.remaining());
-        room(value.remaining());
-        value.duplicate().get(bytes, size, value.remaining());
-        size += value.remaining();
+        int32(value.remaining()).room(value.remaining()).put(value.duplicate());
         return this;
     }
 
@@ -74,13 +68,45 @@ public final class ByteWriter {
         return list(new TreeMap<>(values).entrySet(), e -> string(e.getKey()).string(e.getValue()));
     }
 
-    public byte[] toBytes() {
-        return Arrays.copyOf(bytes, size);
+    // Kafka's layouts. Those of flexible versions are compact.
+
+    public ByteWriter uvarint(int value) {
+        ByteUtils.writeUnsignedVarint(value, room(ByteUtils.sizeOfUnsignedVarint(value)));
+        return this;
     }
 
-    private void room(int more) {
-        if (bytes.length - size < more) {
-            bytes = Arrays.copyOf(bytes, Math.max(Math.addExact(size, more), Math.multiplyExact(bytes.length, 2)));
+    /** With an int16 length. */
+    public ByteWriter shortString(String value) {
+        byte[] utf8 = value.getBytes(StandardCharsets.UTF_8);
+        if (utf8.length > Short.MAX_VALUE) {
+            throw new IllegalArgumentException(
+                    "a string of " + utf8.length + " bytes does not fit in a record, the limit is " + Short.MAX_VALUE);
         }
+        return int16(utf8.length).raw(utf8);
+    }
+
+    public ByteWriter nullableShortString(String value) {
+        return value == null ? int16(-1) : shortString(value);
+    }
+
+    /** @param value may be null */
+    public ByteWriter compactString(String value) {
+        return value == null ? uvarint(0) : compactBytes(value.getBytes(StandardCharsets.UTF_8));
+    }
+
+    public ByteWriter compactBytes(byte[] value) {
+        return uvarint(value.length + 1).raw(value);
+    }
+
+    public byte[] toBytes() {
+        return Arrays.copyOf(buffer.array(), buffer.position());
+    }
+
+    private ByteBuffer room(int more) {
+        if (buffer.remaining() < more) {
+            int size = Math.max(Math.addExact(buffer.position(), more), Math.multiplyExact(buffer.capacity(), 2));
+            buffer = ByteBuffer.allocate(size).put(buffer.flip());
+        }
+        return buffer;
     }
 }

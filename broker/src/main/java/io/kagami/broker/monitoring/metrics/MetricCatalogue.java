@@ -1,15 +1,17 @@
 package io.kagami.broker.monitoring.metrics;
 
+import io.micrometer.core.instrument.Meter;
+import io.micrometer.core.instrument.Tags;
+import io.micrometer.core.instrument.config.MeterFilter;
+import io.micrometer.core.instrument.config.NamingConvention;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.Properties;
 import java.util.Set;
 
-/** The help text of every {@code kagami_} metric, from {@code metric-help.properties}. It is loaded at the first scrape. */
+/** The help text of every {@code kagami_} metric, from {@code metric-help.properties}. */
 public final class MetricCatalogue {
-    private static final String HELP = "# HELP ";
-    private static final String TYPE = "# TYPE ";
     private static final Properties TEXTS = load();
 
     private MetricCatalogue() {}
@@ -29,19 +31,22 @@ public final class MetricCatalogue {
         return TEXTS.stringPropertyNames();
     }
 
-    /** Gives each listed family in the text of a scrape its help line. Other families keep their own. */
-    static String addHelp(String scrape) {
-        StringBuilder text = new StringBuilder(scrape.length());
-        for (String line : scrape.split("\n")) {
-            String family = line.startsWith(HELP) || line.startsWith(TYPE) ? line.split(" ", 4)[2] : "";
-            String help = TEXTS.getProperty(family);
-            if (help != null && line.startsWith(TYPE)) {
-                text.append(HELP).append(family).append(' ').append(help).append('\n');
+    /** Null for a family that is not listed. */
+    static String help(String family) {
+        return TEXTS.getProperty(family);
+    }
+
+    /** Gives each listed meter its help text. Other meters keep their own. */
+    static MeterFilter descriptions(NamingConvention convention) {
+        return new MeterFilter() {
+            @Override
+            public Meter.Id map(Meter.Id id) {
+                String family = id.getConventionName(convention);
+                String help = TEXTS.getProperty(family, help(family + "_total"));
+                return help == null
+                        ? id
+                        : new Meter.Id(id.getName(), Tags.of(id.getTags()), id.getBaseUnit(), help, id.getType());
             }
-            if (help == null || line.startsWith(TYPE)) {
-                text.append(line).append('\n');
-            }
-        }
-        return text.toString();
+        };
     }
 }

@@ -1,24 +1,33 @@
 package io.kagami.broker.monitoring.metrics;
 
 import io.kagami.protocol.LongNames;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
-import java.util.List;
+import io.prometheus.metrics.model.snapshots.CounterSnapshot;
+import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSnapshot;
+import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
+import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
+import io.prometheus.metrics.model.snapshots.Labels;
+import io.prometheus.metrics.model.snapshots.MetricSnapshot;
+import io.prometheus.metrics.model.snapshots.MetricSnapshots;
+import java.util.HashMap;
 import java.util.Map;
 
-/** The gauge samples of one scrape whose label values are not known in advance, in Prometheus' text format. Not thread-safe. */
+/** The samples of one scrape whose label values are not known in advance. Not thread-safe. */
 final class Samples {
     /** Each family has its own limit, so that one with many series displaces no other. */
     static final int FAMILY_BYTES_MAX = 8 << 20;
 
     private static final String OMITTED = "kagami_metrics_omitted_series";
+    private static final String COUNTER = "_total";
+
+    /** The value and the punctuation of a line. */
+    private static final int LINE_BYTES = 24;
 
     private static final class Family {
-        private final StringBuilder text = new StringBuilder();
+        private final Map<Labels, Double> series = new HashMap<>();
         private long bytes;
     }
 
-    private final Map<String, Family> families = new LinkedHashMap<>();
+    private final Map<String, Family> families = new HashMap<>();
     private long omitted;
 
     /**
@@ -27,38 +36,33 @@ final class Samples {
      * @param labels names and values in turn; the caller shortens values that a client has chosen
      */
     void add(String name, double value, String... labels) {
-        Family family = families.computeIfAbsent(name, any -> new Family());
+        Family family = families.computeIfAbsent(name, _ -> new Family());
         if (family.bytes >= FAMILY_BYTES_MAX) {
             omitted++;
             return;
         }
-        String line = line(name, value, labels);
-        family.text.append(line);
-        family.bytes += LongNames.bytes(line);
+        family.series.put(Labels.of(labels), value);
+        family.bytes += name.length() + LINE_BYTES + LongNames.bytes(String.join("", labels));
     }
 
-    private static String line(String name, double value, String... labels) {
-        StringBuilder text = new StringBuilder(name);
-        for (int i = 0; i < labels.length; i += 2) {
-            text.append(i == 0 ? '{' : ',').append(labels[i]).append("=\"");
-            text.append(
-                    labels[i + 1].replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n"));
-            text.append('"');
+    MetricSnapshots snapshots() {
+        MetricSnapshots.Builder all = MetricSnapshots.builder();
+        families.forEach((name, family) -> all.metricSnapshot(snapshot(name, family.series)));
+        return all.metricSnapshot(snapshot(OMITTED, Map.of(Labels.EMPTY, (double) omitted)))
+                .build();
+    }
+
+    private static MetricSnapshot snapshot(String name, Map<Labels, Double> series) {
+        String help = MetricCatalogue.help(name);
+        if (name.endsWith(COUNTER)) {
+            CounterSnapshot.Builder counter = CounterSnapshot.builder()
+                    .name(name.substring(0, name.length() - COUNTER.length()))
+                    .help(help);
+            series.forEach((labels, value) -> counter.dataPoint(new CounterDataPointSnapshot(value, labels, null, 0)));
+            return counter.build();
         }
-        return text.append(labels.length == 0 ? " " : "} ")
-                .append(value)
-                .append('\n')
-                .toString();
-    }
-
-    String text() {
-        List<CharSequence> parts = new ArrayList<>();
-        families.forEach((name, family) -> parts.addAll(List.of(type(name), family.text)));
-        parts.add(type(OMITTED) + line(OMITTED, (double) omitted));
-        return String.join("", parts);
-    }
-
-    private static String type(String name) {
-        return "# TYPE " + name + (name.endsWith("_total") ? " counter\n" : " gauge\n");
+        GaugeSnapshot.Builder gauge = GaugeSnapshot.builder().name(name).help(help);
+        series.forEach((labels, value) -> gauge.dataPoint(new GaugeDataPointSnapshot(value, labels, null)));
+        return gauge.build();
     }
 }

@@ -29,6 +29,8 @@ import io.micrometer.core.instrument.binder.system.FileDescriptorMetrics;
 import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.core.instrument.binder.system.UptimeMetrics;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.prometheus.metrics.model.registry.MultiCollector;
+import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
@@ -51,8 +53,12 @@ public final class Scrape implements AutoCloseable {
     private final AtomicReference<JvmGcMetrics> gc = new AtomicReference<>();
     private boolean jvmBound;
 
+    /** @param registry has no meters yet, because only later ones get their help text */
     public Scrape(PrometheusMeterRegistry registry) {
         this.registry = registry;
+        registry.config()
+                .meterFilter(MetricCatalogue.descriptions(registry.config().namingConvention()));
+        registry.getPrometheusRegistry().register((MultiCollector) this::collect);
     }
 
     /** Adds the free space of the log directories. */
@@ -92,8 +98,9 @@ public final class Scrape implements AutoCloseable {
     }
 
     public void addBackup(Backup backup) {
-        collectors.add(
-                samples -> backup.status().filter(status -> status.ageMs() >= 0).ifPresent(status -> {
+        collectors.add(samples -> backup.status()
+                .filter(status -> status.ageMs() >= 0)
+                .ifPresent(status -> {
                     samples.add("kagami_backup_age_seconds", status.ageMs() / 1000.0);
                     samples.add("kagami_backup_interval_seconds", status.intervalMs() / 1000.0);
                     backup.findings().stream()
@@ -136,6 +143,10 @@ public final class Scrape implements AutoCloseable {
             jvmBound = true;
             bindJvm();
         }
+        return registry.scrape();
+    }
+
+    private MetricSnapshots collect() {
         Samples samples = new Samples();
         samples.add(
                 "kagami_build_info",
@@ -155,7 +166,7 @@ public final class Scrape implements AutoCloseable {
                 LOG.warn("Some metrics are missing from this scrape", e);
             }
         }
-        return MetricCatalogue.addHelp(registry.scrape() + samples.text());
+        return samples.snapshots();
     }
 
     private void bindJvm() {

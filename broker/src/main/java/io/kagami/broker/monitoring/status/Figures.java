@@ -1,5 +1,6 @@
 package io.kagami.broker.monitoring.status;
 
+import io.kagami.protocol.command.Sizes;
 import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.Lag;
 import io.kagami.protocol.status.LossText;
@@ -84,11 +85,6 @@ final class Figures {
     }
 
     static String bytes(long bytes) {
-        if (bytes < 1024) {
-            return bytes < 0 ? UNKNOWN : bytes + " B";
-        }
-        int power = (Long.SIZE - 1 - Long.numberOfLeadingZeros(bytes)) / 10;
-        return String.format(
-                Locale.ROOT, "%.1f %siB", (double) bytes / (1L << (10 * power)), "KMGTPE".charAt(power - 1));
+        return bytes < 0 ? UNKNOWN : Sizes.format(bytes);
     }
 }

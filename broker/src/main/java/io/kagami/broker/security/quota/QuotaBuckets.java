@@ -1,7 +1,7 @@
 package io.kagami.broker.security.quota;
 
 import io.kagami.broker.metadata.core.QuotaEntity;
-import io.kagami.broker.security.core.QuotaBucket;
+import io.kagami.broker.node.TokenBucket;
 import io.kagami.broker.security.core.QuotaType;
 import io.kagami.broker.security.core.QuotaType.Limit;
 import io.kagami.protocol.Printable;
@@ -23,14 +23,15 @@ final class QuotaBuckets {
     static final int NAME_CHARS_MAX = 64;
 
     private static final int OVERFLOW_BUCKETS = 1024;
+    private static final int BURST_SECONDS = 1;
     private static final long SWEEP_INTERVAL_NANOS = 1_000_000_000;
 
     /** The throttle times before and after a charge. */
     record Debt(int beforeMs, int afterMs) {}
 
     private final LongSupplier nanos;
-    private final Map<Limit, QuotaBucket> buckets = new HashMap<>();
-    private final QuotaBucket[] overflow = new QuotaBucket[OVERFLOW_BUCKETS];
+    private final Map<Limit, TokenBucket> buckets = new HashMap<>();
+    private final TokenBucket[] overflow = new TokenBucket[OVERFLOW_BUCKETS];
     private long sweptAtNanos;
 
     QuotaBuckets(LongSupplier nanos) {
@@ -56,10 +57,10 @@ final class QuotaBuckets {
     /** @param amount bytes or nanoseconds; a negative amount is a refund */
     synchronized Debt charge(Limit limit, long amount) {
         long nowNanos = nanos.getAsLong();
-        QuotaBucket own = buckets.get(limit);
-        QuotaBucket before = (own == null ? overflowOf(limit, nowNanos) : own).charge(0, limit.perSecond(), nowNanos);
+        TokenBucket own = buckets.get(limit);
+        TokenBucket before = (own == null ? overflowOf(limit, nowNanos) : own).charge(0, limit.perSecond(), nowNanos);
         // One slow request, such as the first after a restart, must not block a client for long.
-        QuotaBucket after = limit.type() == QuotaType.REQUEST
+        TokenBucket after = limit.type() == QuotaType.REQUEST
                 ? before.chargeAtMostOneSecondOfDebt(amount, limit.perSecond())
                 : before.charge(amount, limit.perSecond(), nowNanos);
         if (own != null || hasRoom(nowNanos)) {
@@ -82,9 +83,9 @@ final class QuotaBuckets {
         return buckets.size() < BUCKETS_MAX;
     }
 
-    private QuotaBucket overflowOf(Limit limit, long nowNanos) {
-        QuotaBucket shared = overflow[overflowIndex(limit)];
-        return shared == null ? QuotaBucket.full(nowNanos) : shared;
+    private TokenBucket overflowOf(Limit limit, long nowNanos) {
+        TokenBucket shared = overflow[overflowIndex(limit)];
+        return shared == null ? TokenBucket.full(BURST_SECONDS, nowNanos) : shared;
     }
 
     /** The client ID is left out, so that a user who invents client IDs fills only one overflow bucket for each quota. */

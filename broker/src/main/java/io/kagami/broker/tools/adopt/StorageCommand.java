@@ -6,11 +6,11 @@ import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.metadata.ClusterReader;
 import io.kagami.broker.metadata.core.ClusterState;
 import io.kagami.broker.tools.adopt.core.AdoptionPlan;
-import io.kagami.broker.tools.adopt.core.AdoptionPlan.Row;
 import io.kagami.broker.tools.adopt.core.AdoptionPlan.Verdict;
 import io.kagami.broker.tools.adopt.core.Journal;
 import io.kagami.broker.tools.adopt.core.Journal.Way;
 import io.kagami.log.StorageFault;
+import io.kagami.protocol.command.Columns;
 import io.kagami.raft.StoreFault;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -212,25 +212,16 @@ public final class StorageCommand {
                 + (source.clean() ? "stopped cleanly" : "not stopped cleanly: log recovery will run at startup"));
         String how = way == Way.COPY ? "are copied to " : inPlace ? "stay in " : "are moved to ";
         out.println("Adopted files " + how + target + ".");
-        List<String[]> lines = new ArrayList<>();
-        lines.add(new String[] {"TOPIC", "PARTITIONS", "BYTES", "OUTCOME", "WHY"});
-        for (Row row : plan.rows()) {
-            lines.add(new String[] {
-                row.name(),
-                Integer.toString(row.partitions()),
-                row.verdict() == Verdict.HERE ? "-" : Long.toString(row.bytes()),
-                word(row.verdict()),
-                row.why()
-            });
-        }
-        int[] widths = new int[4];
-        lines.forEach(line -> {
-            for (int i = 0; i < widths.length; i++) {
-                widths[i] = Math.max(widths[i], line[i].length());
-            }
-        });
-        String format = "%-" + widths[0] + "s  %" + widths[1] + "s  %" + widths[2] + "s  %-" + widths[3] + "s  %s";
-        lines.forEach(line -> out.println(String.format(format, (Object[]) line).stripTrailing()));
+        List<List<String>> rows = plan.rows().stream()
+                .map(row -> List.of(
+                        row.name(),
+                        Integer.toString(row.partitions()),
+                        row.verdict() == Verdict.HERE ? "-" : Long.toString(row.bytes()),
+                        word(row.verdict()),
+                        row.why()))
+                .toList();
+        Columns.align(List.of("TOPIC", "PARTITIONS", "BYTES", "OUTCOME", "WHY"), rows)
+                .forEach(out::println);
         notes.addAll(plan.notes());
         String theirs = source.catalog().clusterId();
         String here = new Destination().state().clusterId();

@@ -11,6 +11,7 @@ import io.kagami.broker.tools.command.StorageTool;
 import io.kagami.mirror.Texts;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.command.BucketOptions;
+import io.kagami.protocol.command.Sizes;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -44,7 +45,7 @@ final class DeleteCommand extends BucketOptions.Delete implements BucketCommand.
         }
         DiscardChecks checks = requireDiscardable(session, points, usage);
         String content = Report.count(points.size(), "point") + (inherits ? ", the pin " + Printable.of(pin) : "")
-                + " and " + Progress.size(usage.sizes.getSum()) + " of the cluster " + Printable.of(prefix);
+                + " and " + Sizes.format(usage.sizes.getSum()) + " of the cluster " + Printable.of(prefix);
 
         if (!yes) {
             confirm(session, "This deletes " + content + " for good." + checks.lastBackup());

@@ -12,6 +12,7 @@ import io.kagami.log.disk.SpaceFloor;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.command.Sizes;
 import io.kagami.protocol.platform.Platform;
 import java.io.IOException;
 import java.nio.channels.Channels;
@@ -133,8 +134,8 @@ final class NewNode implements AutoCloseable {
     private static void requireSpace(List<Path> where, long bytes, long free) {
         long needed = bytes + bytes / 100;
         if (needed > free) {
-            throw new CommandRefused("The recovery needs " + Progress.size(needed) + " in "
-                    + Texts.named(where, Path::toString) + ", where " + Progress.size(Math.max(0, free))
+            throw new CommandRefused("The recovery needs " + Sizes.format(needed) + " in "
+                    + Texts.named(where, Path::toString) + ", where " + Sizes.format(Math.max(0, free))
                     + " are free above " + BrokerKey.MIN_FREE_BYTES.key()
                     + ". Use a larger disk, or select fewer topics with --topics.");
         }

@@ -1,16 +1,13 @@
 package io.kagami.broker.tools.bucket;
 
+import io.kagami.protocol.command.Sizes;
 import io.kagami.protocol.command.Times;
 import io.kagami.protocol.platform.Platform;
 import java.io.PrintStream;
-import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
 /** Prints how far a transfer is: in one line on a terminal, and otherwise every few seconds. Thread-safe. */
 final class Progress implements AutoCloseable {
-    private static final List<String> UNITS = List.of("KiB", "MiB", "GiB", "TiB");
-
     private final boolean terminal = Boolean.getBoolean("kagami.terminal");
     private final long startNanos = Platform.nanoTime();
     private final PrintStream err;
@@ -32,7 +29,8 @@ final class Progress implements AutoCloseable {
             shownMs = elapsedMs;
             long total = Math.max(totalBytes, doneBytes);
             print(
-                    " of " + size(total) + " (" + doneBytes * 100 / total + "%), " + size(doneBytes * 1_000 / elapsedMs)
+                    " of " + Sizes.format(total) + " (" + doneBytes * 100 / total + "%), "
+                            + Sizes.format(doneBytes * 1_000 / elapsedMs)
                             + "/s, " + Times.duration(Math.round((double) elapsedMs * (total - doneBytes) / doneBytes))
                             + " left",
                     !terminal);
@@ -49,14 +47,7 @@ final class Progress implements AutoCloseable {
     }
 
     private void print(String rest, boolean endsLine) {
-        err.print((terminal ? "\033[K" : "") + verb + " " + size(doneBytes) + rest + (endsLine ? "\n" : "\r"));
+        err.print((terminal ? "\033[K" : "") + verb + " " + Sizes.format(doneBytes) + rest + (endsLine ? "\n" : "\r"));
         err.flush();
-    }
-
-    static String size(long bytes) {
-        int unit = Math.min(UNITS.size(), (Long.SIZE - 1 - Long.numberOfLeadingZeros(Math.max(1, bytes))) / 10);
-        return unit == 0
-                ? bytes + " B"
-                : String.format(Locale.ROOT, "%.1f %s", bytes / Math.pow(1024, unit), UNITS.get(unit - 1));
     }
 }

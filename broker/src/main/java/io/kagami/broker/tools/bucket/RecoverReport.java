@@ -11,6 +11,7 @@ import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.role.TopicRole;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.command.Sizes;
 import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.status.CommandText;
 import java.util.List;
@@ -25,11 +26,11 @@ record RecoverReport(BucketSession session, BrokerConfig config, PointRecovery m
         long all = point.topics().keySet().stream()
                 .filter(name -> !OwnTopics.contains(name))
                 .count();
-        print(chosen.size() + " of " + all + " topics, " + Progress.size(bytes + bytesInBucket) + ": "
+        print(chosen.size() + " of " + all + " topics, " + Sizes.format(bytes + bytesInBucket) + ": "
                 + Texts.some(chosen));
         if (bytesInBucket > 0) {
             print(
-                    "Note: " + Progress.size(bytesInBucket)
+                    "Note: " + Sizes.format(bytesInBucket)
                             + " stay in the bucket, where the node reads them. Their objects exist, but only the verify command or --download checks their contents now.");
         }
         missingSecrets.forEach(secret -> print("Note: Set again: " + secret));
@@ -40,12 +41,15 @@ record RecoverReport(BucketSession session, BrokerConfig config, PointRecovery m
                 "These topics were being copied again, so their failover needs --force, and an earlier point may have more",
                 topics(topic -> topic.role().refill() != TopicRole.Refill.NONE));
         note("The failover of these topics finishes when the node starts", topics(TopicImage::stopping));
-        note("These topics are no longer pushed, and their target may be ahead", topics(topic -> topic.role()
-                .isPushed()));
-        note("These topics no longer forward writes", topics(topic -> topic.role()
-                .isForwarded()));
-        note("These topics are writable, and their producers must restart", topics(topic -> !topic.role()
-                .isWrittenByMirror()));
+        note(
+                "These topics are no longer pushed, and their target may be ahead",
+                topics(topic -> topic.role().isPushed()));
+        note(
+                "These topics no longer forward writes",
+                topics(topic -> topic.role().isForwarded()));
+        note(
+                "These topics are writable, and their producers must restart",
+                topics(topic -> !topic.role().isWrittenByMirror()));
         note(
                 "These dynamic configs of single brokers are dropped",
                 point.brokerConfigs().entrySet().stream()
@@ -65,8 +69,9 @@ record RecoverReport(BucketSession session, BrokerConfig config, PointRecovery m
         losses.stream()
                 .filter(lost -> !lost.fromOffsets().isEmpty())
                 .forEach(lost -> print("Warning: " + lost.cause() + ", as the ledger records: "
-                        + Texts.named(lost.fromOffsets().keySet(), id -> LogRecovery.nameOf(metadata.point(), id)
-                                .toString())));
+                        + Texts.named(
+                                lost.fromOffsets().keySet(),
+                                id -> LogRecovery.nameOf(metadata.point(), id).toString())));
         print("Recovered as the cluster " + metadata.clusterId() + ", with one replica of each partition. "
                 + (metadata.frozen()
                         ? "It is frozen: it mirrors, deletes and uploads nothing."

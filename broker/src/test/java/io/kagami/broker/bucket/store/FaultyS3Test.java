@@ -144,6 +144,14 @@ class FaultyS3Test {
         }
     }
 
+    /** Proxies such as Envoy refuse a request that offers one. */
+    @Test
+    void plainHttpOffersNoUpgradeToTls() throws IOException {
+        script(object("one"));
+        store.get("c/1");
+        assertThat(requests.get(0).headers.getFirst("Upgrade")).isNull();
+    }
+
     @Test
     void callsShareAConnection() throws IOException {
         script(object(""), object("one"), range("bytes 1-1/3", "n"), page(null));
@@ -398,17 +406,14 @@ class FaultyS3Test {
     }
 
     private void writeKeys(String name) throws IOException {
-        Files.writeString(
-                credentials,
-                """
+        Files.writeString(credentials, """
                 [default]\r
                 aws_access_key_id = NAME-id # a comment
                 aws_secret_access_key=NAME-secret
                 aws_session_token = NAME-token
                 [other]
                 aws_access_key_id = other
-                """
-                        .replace("NAME", name));
+                """.replace("NAME", name));
     }
 
     /** The last step repeats. */

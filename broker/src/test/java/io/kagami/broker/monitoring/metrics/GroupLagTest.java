@@ -20,7 +20,7 @@ class GroupLagTest {
     private static List<String> lines(GroupLag lag, List<Group> groups, long first, long second) {
         Samples samples = new Samples();
         lag.collect(groups, offset -> offset.partition() == 0 ? first : second, samples);
-        return samples.text().lines().toList();
+        return ScrapeTest.lines(samples);
     }
 
     @ParameterizedTest

@@ -42,7 +42,7 @@ class ScrubMetersTest {
 
         ScrubMeters.collect(status, List.of(loss, loss), samples);
 
-        assertThat(samples.text().lines())
+        assertThat(ScrapeTest.lines(samples))
                 .containsOnlyOnce(
                         "kagami_scrub_age_seconds 2.0",
                         "kagami_log_damaged_ranges 99.0",

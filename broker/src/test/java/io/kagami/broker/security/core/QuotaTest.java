@@ -3,6 +3,7 @@ package io.kagami.broker.security.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.metadata.core.QuotaEntity;
+import io.kagami.broker.node.TokenBucket;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -42,7 +43,7 @@ class QuotaTest {
     @CsvSource({"1,100", "1,3000000", "20,16384", "20,200000"})
     void connectionsThatPauseForTheirThrottleTimeShareTheRate(int connections, int requestBytes) {
         Queue<Long> due = new PriorityQueue<>(Collections.nCopies(connections, 0L));
-        QuotaBucket bucket = QuotaBucket.full(0);
+        TokenBucket bucket = TokenBucket.full(1, 0);
         long bytes = 0;
         for (long now = due.remove(); now < 100_000_000_000L; now = due.remove()) {
             bucket = bucket.charge(requestBytes, 1_000_000, now);

@@ -14,6 +14,8 @@ import io.kagami.broker.group.core.record.ConsumerGroupRecord.Step;
 import io.kagami.broker.group.core.record.ConsumerGroupRecord.Target;
 import io.kagami.broker.group.core.record.ConsumerGroupRecord.TargetEpoch;
 import io.kagami.broker.group.core.record.ConsumerGroupRecord.TargetStamp;
+import io.kagami.broker.metadata.core.ByteReader;
+import io.kagami.broker.metadata.core.ByteWriter;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -59,30 +61,30 @@ final class ConsumerGroupRecords {
         ByteWriter out = new ByteWriter();
         if (record instanceof Profile member) {
             return out.int16(MEMBER)
-                    .string(member.groupId())
-                    .string(member.memberId())
-                    .toArray();
+                    .shortString(member.groupId())
+                    .shortString(member.memberId())
+                    .toBytes();
         }
         if (record instanceof Target target) {
             return out.int16(TARGET)
-                    .string(target.groupId())
-                    .string(target.memberId())
-                    .toArray();
+                    .shortString(target.groupId())
+                    .shortString(target.memberId())
+                    .toBytes();
         }
         if (record instanceof Current current) {
             return out.int16(CURRENT)
-                    .string(current.groupId())
-                    .string(current.memberId())
-                    .toArray();
+                    .shortString(current.groupId())
+                    .shortString(current.memberId())
+                    .toBytes();
         }
         if (record instanceof Regex regex) {
             return out.int16(REGEX)
-                    .string(regex.groupId())
-                    .string(regex.regex())
-                    .toArray();
+                    .shortString(regex.groupId())
+                    .shortString(regex.regex())
+                    .toBytes();
         }
         short kind = record instanceof Epoch ? EPOCH : record instanceof TargetEpoch ? TARGET_EPOCH : OLD_TOPICS;
-        return out.int16(kind).string(record.groupId()).toArray();
+        return out.int16(kind).shortString(record.groupId()).toBytes();
     }
 
     /** Null for a tombstone. */
@@ -103,7 +105,7 @@ final class ConsumerGroupRecords {
                 numbers(out.uuid(topic), partitions);
                 out.uvarint(0);
             });
-            return out.uvarint(0).toArray();
+            return out.uvarint(0).toBytes();
         }
         if (record instanceof Current current && current.value() != null) {
             Holding<Uuid> holding = current.value();
@@ -112,14 +114,14 @@ final class ConsumerGroupRecords {
                     .int8(holding.step().code());
             held(out, holding.assigned());
             held(out, holding.revoking());
-            return out.uvarint(0).toArray();
+            return out.uvarint(0).toBytes();
         }
         if (record instanceof Regex regex && regex.value() != null) {
             strings(out, regex.value().topics());
             return out.int64(regex.value().version())
                     .int64(regex.value().atMs())
                     .uvarint(0)
-                    .toArray();
+                    .toBytes();
         }
         return null;
     }
@@ -127,8 +129,8 @@ final class ConsumerGroupRecords {
     /** A last tagged number, left out when it is 0. */
     static byte[] tagged(ByteWriter out, long number) {
         return number == 0
-                ? out.uvarint(0).toArray()
-                : out.uvarint(1).uvarint(0).uvarint(Long.BYTES).int64(number).toArray();
+                ? out.uvarint(0).toBytes()
+                : out.uvarint(1).uvarint(0).uvarint(Long.BYTES).int64(number).toBytes();
     }
 
     private static byte[] membership(ByteWriter out, Membership value) {
@@ -143,7 +145,7 @@ final class ConsumerGroupRecords {
                 .uvarint(1)
                 .uvarint(0);
         if (value.classic() == null) {
-            return out.uvarint(1).uvarint(0).toArray();
+            return out.uvarint(1).uvarint(0).toBytes();
         }
         ByteWriter classic = new ByteWriter().uvarint(1).int32(value.classic().sessionTimeoutMs());
         classic.uvarint(value.classic().protocols().size() + 1);
@@ -152,8 +154,8 @@ final class ConsumerGroupRecords {
                     .compactBytes(protocol.metadata())
                     .uvarint(0);
         }
-        byte[] bytes = classic.uvarint(0).toArray();
-        return out.uvarint(bytes.length).raw(bytes).toArray();
+        byte[] bytes = classic.uvarint(0).toBytes();
+        return out.uvarint(bytes.length).raw(bytes).toBytes();
     }
 
     static void strings(ByteWriter out, Collection<String> values) {
@@ -175,7 +177,7 @@ final class ConsumerGroupRecords {
         numbers(out, partitions.keySet());
         ByteWriter epochs = new ByteWriter();
         numbers(epochs, partitions.values());
-        byte[] bytes = epochs.toArray();
+        byte[] bytes = epochs.toBytes();
         out.uvarint(1).uvarint(0).uvarint(bytes.length).raw(bytes);
     }
 
@@ -183,17 +185,23 @@ final class ConsumerGroupRecords {
     static Optional<GroupRecord> decode(short kind, ByteReader key, ByteReader value) {
         return Optional.ofNullable(
                 switch (kind) {
-                    case EPOCH -> new Epoch(key.string(false), value == null ? null : epoch(value));
-                    case OLD_TOPICS -> new OldTopics(key.string(false), value != null);
+                    case EPOCH -> new Epoch(key.kafkaString(false), value == null ? null : epoch(value));
+                    case OLD_TOPICS -> new OldTopics(key.kafkaString(false), value != null);
                     case MEMBER ->
-                        new Profile(key.string(false), key.string(false), value == null ? null : membership(value));
-                    case TARGET_EPOCH -> new TargetEpoch(key.string(false), value == null ? null : stamp(value));
+                        new Profile(
+                                key.kafkaString(false),
+                                key.kafkaString(false),
+                                value == null ? null : membership(value));
+                    case TARGET_EPOCH -> new TargetEpoch(key.kafkaString(false), value == null ? null : stamp(value));
                     case TARGET ->
-                        new Target(key.string(false), key.string(false), value == null ? null : target(value));
+                        new Target(
+                                key.kafkaString(false), key.kafkaString(false), value == null ? null : target(value));
                     case CURRENT ->
-                        new Current(key.string(false), key.string(false), value == null ? null : holding(value));
+                        new Current(
+                                key.kafkaString(false), key.kafkaString(false), value == null ? null : holding(value));
                     case REGEX ->
-                        new Regex(key.string(false), key.string(false), value == null ? null : matches(value));
+                        new Regex(
+                                key.kafkaString(false), key.kafkaString(false), value == null ? null : matches(value));
                     default -> null;
                 });
     }
@@ -222,14 +230,14 @@ final class ConsumerGroupRecords {
 
     private static Membership membership(ByteReader in) {
         version(in);
-        String instanceId = in.nullableString(true);
-        String rackId = in.nullableString(true);
-        String clientId = in.string(true);
-        String clientHost = in.string(true);
+        String instanceId = in.nullableKafkaString(true);
+        String rackId = in.nullableKafkaString(true);
+        String clientId = in.kafkaString(true);
+        String clientHost = in.kafkaString(true);
         NavigableSet<String> topics = strings(in);
-        String regex = in.nullableString(true);
+        String regex = in.nullableKafkaString(true);
         int rebalanceTimeoutMs = in.int32();
-        String assignor = in.nullableString(true);
+        String assignor = in.nullableKafkaString(true);
         ByteReader classic = in.tag(0);
         return new Membership(
                 instanceId,
@@ -248,7 +256,7 @@ final class ConsumerGroupRecords {
         int count = in.count(true, 3);
         List<Protocol> protocols = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
-            protocols.add(new Protocol(in.string(true), in.bytes(true)));
+            protocols.add(new Protocol(in.kafkaString(true), in.kafkaBytes(true)));
             in.skipTags();
         }
         return new ClassicSide(sessionTimeoutMs, List.copyOf(protocols));
@@ -258,7 +266,7 @@ final class ConsumerGroupRecords {
         int count = in.count(true, 1);
         NavigableSet<String> values = new TreeSet<>();
         for (int i = 0; i < count; i++) {
-            values.add(in.string(true));
+            values.add(in.kafkaString(true));
         }
         return values;
     }

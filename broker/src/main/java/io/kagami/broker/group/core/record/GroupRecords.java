@@ -5,11 +5,15 @@ import io.kagami.broker.group.core.record.GroupRecord.Generation;
 import io.kagami.broker.group.core.record.GroupRecord.Metadata;
 import io.kagami.broker.group.core.record.GroupRecord.Offset;
 import io.kagami.broker.group.core.record.GroupRecord.StoredMember;
+import io.kagami.broker.metadata.core.ByteReader;
+import io.kagami.broker.metadata.core.ByteWriter;
 import io.kagami.protocol.LongNames;
+import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /**
  * Key and value layouts of {@code __consumer_offsets}, those of Apache Kafka, so that its tools read our topic.
@@ -40,10 +44,10 @@ public final class GroupRecords {
         if (record instanceof Offset offset) {
             return new ByteWriter()
                     .int16(OFFSET_KEY)
-                    .string(offset.groupId())
-                    .string(offset.topic())
+                    .shortString(offset.groupId())
+                    .shortString(offset.topic())
                     .int32(offset.partition())
-                    .toArray();
+                    .toBytes();
         }
         if (record instanceof ConsumerGroupRecord modern) {
             return ConsumerGroupRecords.key(modern);
@@ -54,12 +58,12 @@ public final class GroupRecords {
         if (record instanceof StreamsGroupRecord streams) {
             return StreamsGroupRecords.key(streams);
         }
-        return new ByteWriter().int16(GROUP_KEY).string(record.groupId()).toArray();
+        return new ByteWriter().int16(GROUP_KEY).shortString(record.groupId()).toBytes();
     }
 
     /** Whether the key is that of a committed offset. */
     public static boolean isOffset(ByteBuffer key) {
-        short version = new ByteReader(key).int16();
+        short version = read(() -> new ByteReader(key.duplicate()).int16());
         return version == 0 || version == OFFSET_KEY;
     }
 
@@ -87,20 +91,30 @@ public final class GroupRecords {
      * @throws IllegalArgumentException when the layout is broken
      */
     public static Optional<GroupRecord> decode(ByteBuffer key, ByteBuffer value) {
-        ByteReader in = new ByteReader(key);
+        return read(() ->
+                decode(new ByteReader(key.duplicate()), value == null ? null : new ByteReader(value.duplicate())));
+    }
+
+    private static <T> T read(Supplier<T> reader) {
+        try {
+            return reader.get();
+        } catch (BufferUnderflowException e) {
+            throw new IllegalArgumentException("the record ends within a field", e);
+        }
+    }
+
+    private static Optional<GroupRecord> decode(ByteReader in, ByteReader content) {
         short version = in.int16();
         if (version == 0 || version == OFFSET_KEY) {
             return Optional.of(new Offset(
-                    LongNames.share(in.string(false)),
-                    in.string(false),
+                    LongNames.share(in.kafkaString(false)),
+                    in.kafkaString(false),
                     in.int32(),
-                    value == null ? null : commit(new ByteReader(value))));
+                    content == null ? null : commit(content)));
         }
         if (version == GROUP_KEY) {
-            return Optional.of(
-                    new Metadata(in.string(false), value == null ? null : generation(new ByteReader(value))));
+            return Optional.of(new Metadata(in.kafkaString(false), content == null ? null : generation(content)));
         }
-        ByteReader content = value == null ? null : new ByteReader(value);
         return ConsumerGroupRecords.decode(version, in, content)
                 .or(() -> ShareGroupRecords.decode(version, in, content))
                 .or(() -> StreamsGroupRecords.decode(version, in, content));
@@ -111,24 +125,24 @@ public final class GroupRecords {
         if (commit.expireTimestampMs() >= 0) {
             return out.int16(1)
                     .int64(commit.offset())
-                    .string(commit.metadata())
+                    .shortString(commit.metadata())
                     .int64(commit.commitTimestampMs())
                     .int64(commit.expireTimestampMs())
-                    .toArray();
+                    .toBytes();
         }
         return out.int16(3)
                 .int64(commit.offset())
                 .int32(commit.leaderEpoch())
-                .string(commit.metadata())
+                .shortString(commit.metadata())
                 .int64(commit.commitTimestampMs())
-                .toArray();
+                .toBytes();
     }
 
     private static Commit commit(ByteReader in) {
         short version = version(in, "committed offset");
         long offset = in.int64();
         int epoch = version >= 3 ? in.int32() : -1;
-        String metadata = in.string(version >= 4);
+        String metadata = in.kafkaString(version >= 4);
         long committed = in.int64();
         return new Commit(offset, epoch, metadata, committed, version == 1 ? in.int64() : -1);
     }
@@ -136,32 +150,32 @@ public final class GroupRecords {
     private static byte[] generation(Generation value) {
         ByteWriter out = new ByteWriter()
                 .int16(3)
-                .string(value.protocolType())
+                .shortString(value.protocolType())
                 .int32(value.generation())
-                .nullableString(value.protocol())
-                .nullableString(value.leader())
+                .nullableShortString(value.protocol())
+                .nullableShortString(value.leader())
                 .int64(value.stateTimestampMs())
                 .int32(value.members().size());
         for (StoredMember member : value.members()) {
-            out.string(member.memberId())
-                    .nullableString(member.instanceId())
-                    .string(member.clientId())
-                    .string(member.clientHost())
+            out.shortString(member.memberId())
+                    .nullableShortString(member.instanceId())
+                    .shortString(member.clientId())
+                    .shortString(member.clientHost())
                     .int32(member.rebalanceTimeoutMs())
                     .int32(member.sessionTimeoutMs())
-                    .bytes(member.subscription())
-                    .bytes(member.assignment());
+                    .bytes(ByteBuffer.wrap(member.subscription()))
+                    .bytes(ByteBuffer.wrap(member.assignment()));
         }
-        return out.toArray();
+        return out.toBytes();
     }
 
     private static Generation generation(ByteReader in) {
         short version = version(in, "group");
         boolean compact = version >= 4;
-        String protocolType = in.string(compact);
+        String protocolType = in.kafkaString(compact);
         int generation = in.int32();
-        String protocol = in.nullableString(compact);
-        String leader = in.nullableString(compact);
+        String protocol = in.nullableKafkaString(compact);
+        String leader = in.nullableKafkaString(compact);
         long stateTimestamp = version >= 2 ? in.int64() : -1;
         int count = in.count(compact, MEMBER_BYTES_MIN);
         List<StoredMember> members = new ArrayList<>(count);
@@ -172,14 +186,14 @@ public final class GroupRecords {
     }
 
     private static StoredMember member(ByteReader in, short version, boolean compact) {
-        String memberId = in.string(compact);
-        String instanceId = version >= 3 ? in.nullableString(compact) : null;
-        String clientId = in.string(compact);
-        String clientHost = in.string(compact);
+        String memberId = in.kafkaString(compact);
+        String instanceId = version >= 3 ? in.nullableKafkaString(compact) : null;
+        String clientId = in.kafkaString(compact);
+        String clientHost = in.kafkaString(compact);
         int rebalanceTimeout = version >= 1 ? in.int32() : -1;
         int sessionTimeout = in.int32();
-        byte[] subscription = in.bytes(compact);
-        byte[] assignment = in.bytes(compact);
+        byte[] subscription = in.kafkaBytes(compact);
+        byte[] assignment = in.kafkaBytes(compact);
         if (compact) {
             in.skipTags();
         }

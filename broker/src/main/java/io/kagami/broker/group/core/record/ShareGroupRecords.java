@@ -2,6 +2,8 @@ package io.kagami.broker.group.core.record;
 
 import io.kagami.broker.group.core.record.ConsumerGroupRecord.GroupEpoch;
 import io.kagami.broker.group.core.record.ShareGroupRecord.Subscription;
+import io.kagami.broker.metadata.core.ByteReader;
+import io.kagami.broker.metadata.core.ByteWriter;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -30,10 +32,10 @@ final class ShareGroupRecords {
         return record instanceof ShareGroupRecord.Member member
                 ? new ByteWriter()
                         .int16(MEMBER)
-                        .string(member.groupId())
-                        .string(member.memberId())
-                        .toArray()
-                : new ByteWriter().int16(EPOCH).string(record.groupId()).toArray();
+                        .shortString(member.groupId())
+                        .shortString(member.memberId())
+                        .toBytes()
+                : new ByteWriter().int16(EPOCH).shortString(record.groupId()).toBytes();
     }
 
     /** Null for a tombstone. */
@@ -42,23 +44,23 @@ final class ShareGroupRecords {
         if (record instanceof ShareGroupRecord.Epoch epoch && epoch.value() != null) {
             out.int32(epoch.value().epoch()).int64(epoch.value().topicsHash());
             if (epoch.firstCounts().isEmpty()) {
-                return out.uvarint(0).toArray();
+                return out.uvarint(0).toBytes();
             }
             ByteWriter counts = new ByteWriter();
             new TreeMap<>(epoch.firstCounts())
                     .forEach((topicId, count) -> counts.uuid(topicId).int32(count));
-            byte[] tag = counts.toArray();
+            byte[] tag = counts.toBytes();
             return out.uvarint(1)
                     .uvarint(FIRST_COUNTS)
                     .uvarint(tag.length)
                     .raw(tag)
-                    .toArray();
+                    .toBytes();
         }
         if (record instanceof ShareGroupRecord.Member member && member.value() != null) {
             Subscription value = member.value();
             out.compactString(value.rackId()).compactString(value.clientId()).compactString(value.clientHost());
             ConsumerGroupRecords.strings(out, value.topics());
-            return out.uvarint(0).toArray();
+            return out.uvarint(0).toBytes();
         }
         return null;
     }
@@ -73,9 +75,11 @@ final class ShareGroupRecords {
         }
         return Optional.of(
                 type == EPOCH
-                        ? epoch(key.string(false), value)
+                        ? epoch(key.kafkaString(false), value)
                         : new ShareGroupRecord.Member(
-                                key.string(false), key.string(false), value == null ? null : subscription(value)));
+                                key.kafkaString(false),
+                                key.kafkaString(false),
+                                value == null ? null : subscription(value)));
     }
 
     private static ShareGroupRecord.Epoch epoch(String groupId, ByteReader in) {
@@ -83,10 +87,10 @@ final class ShareGroupRecords {
             return new ShareGroupRecord.Epoch(groupId, null);
         }
         // Kafka 4.0 has no hash.
-        GroupEpoch epoch = new GroupEpoch(in.int32(), in.left() < Long.BYTES ? 0 : in.int64());
+        GroupEpoch epoch = new GroupEpoch(in.int32(), in.remaining() < Long.BYTES ? 0 : in.int64());
         Map<Uuid, Integer> firstCounts = new HashMap<>();
         ByteReader counts = in.tag(FIRST_COUNTS);
-        while (counts != null && counts.left() > 0) {
+        while (counts != null && counts.remaining() > 0) {
             firstCounts.put(counts.uuid(), counts.int32());
         }
         return new ShareGroupRecord.Epoch(groupId, epoch, firstCounts);
@@ -94,6 +98,9 @@ final class ShareGroupRecords {
 
     private static Subscription subscription(ByteReader in) {
         return new Subscription(
-                in.nullableString(true), in.string(true), in.string(true), ConsumerGroupRecords.strings(in));
+                in.nullableKafkaString(true),
+                in.kafkaString(true),
+                in.kafkaString(true),
+                ConsumerGroupRecords.strings(in));
     }
 }

@@ -13,6 +13,8 @@ import io.kagami.broker.group.core.record.StreamsGroupRecord.Target;
 import io.kagami.broker.group.core.record.StreamsGroupRecord.TargetEpoch;
 import io.kagami.broker.group.core.record.StreamsGroupRecord.Topology;
 import io.kagami.broker.group.core.record.TaskKey.Role;
+import io.kagami.broker.metadata.core.ByteReader;
+import io.kagami.broker.metadata.core.ByteWriter;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -56,20 +58,20 @@ final class StreamsGroupRecords {
 
     static byte[] key(StreamsGroupRecord record) {
         if (record instanceof Profile member) {
-            return key(MEMBER, record).string(member.memberId()).toArray();
+            return key(MEMBER, record).shortString(member.memberId()).toBytes();
         }
         if (record instanceof Target target) {
-            return key(TARGET, record).string(target.memberId()).toArray();
+            return key(TARGET, record).shortString(target.memberId()).toBytes();
         }
         if (record instanceof Current current) {
-            return key(CURRENT, record).string(current.memberId()).toArray();
+            return key(CURRENT, record).shortString(current.memberId()).toBytes();
         }
         return key(record instanceof Epoch ? EPOCH : record instanceof TargetEpoch ? TARGET_EPOCH : TOPOLOGY, record)
-                .toArray();
+                .toBytes();
     }
 
     private static ByteWriter key(short type, GroupRecord record) {
-        return new ByteWriter().int16(type).string(record.groupId());
+        return new ByteWriter().int16(type).shortString(record.groupId());
     }
 
     /** Null for a tombstone. */
@@ -87,7 +89,7 @@ final class StreamsGroupRecords {
         }
         if (record instanceof Target target && target.value() != null) {
             tasks(out, target.value(), (role, partitions) -> plain(out, partitions));
-            return out.uvarint(0).toArray();
+            return out.uvarint(0).toBytes();
         }
         if (record instanceof Current current && current.value() != null) {
             return holding(out, current.value());
@@ -96,7 +98,7 @@ final class StreamsGroupRecords {
             return out.raw(MessageUtil.byteBufferToArray(
                             MessageUtil.toByteBufferAccessor(topology.value().message(), TOPOLOGY_VERSION)
                                     .buffer()))
-                    .toArray();
+                    .toBytes();
         }
         return null;
     }
@@ -109,8 +111,8 @@ final class StreamsGroupRecords {
             out.uvarint(2).uvarint(0).uvarint(Integer.BYTES).int32(value.readyTopologyEpoch());
         }
         byte[] configs = pairs(new ByteWriter(), Map.of(STANDBY_REPLICAS, Integer.toString(value.standbyReplicas())))
-                .toArray();
-        return out.uvarint(1).uvarint(configs.length).raw(configs).toArray();
+                .toBytes();
+        return out.uvarint(1).uvarint(configs.length).raw(configs).toBytes();
     }
 
     private static byte[] member(ByteWriter out, StreamsMember value) {
@@ -129,7 +131,7 @@ final class StreamsGroupRecords {
                     .int16(value.endpoint().port())
                     .uvarint(0);
         }
-        return pairs(out, value.tags()).uvarint(0).toArray();
+        return pairs(out, value.tags()).uvarint(0).toBytes();
     }
 
     private static ByteWriter pairs(ByteWriter out, Map<String, String> pairs) {
@@ -153,7 +155,7 @@ final class StreamsGroupRecords {
                 }
             });
         }
-        return out.uvarint(0).toArray();
+        return out.uvarint(0).toBytes();
     }
 
     private static void plain(ByteWriter out, Set<Integer> partitions) {
@@ -177,16 +179,26 @@ final class StreamsGroupRecords {
     static Optional<GroupRecord> decode(short type, ByteReader key, ByteReader value) {
         return Optional.ofNullable(
                 switch (type) {
-                    case EPOCH -> new Epoch(key.string(false), read(value, StreamsGroupRecords::epoch));
+                    case EPOCH -> new Epoch(key.kafkaString(false), read(value, StreamsGroupRecords::epoch));
                     case MEMBER ->
-                        new Profile(key.string(false), key.string(false), read(value, StreamsGroupRecords::member));
+                        new Profile(
+                                key.kafkaString(false),
+                                key.kafkaString(false),
+                                read(value, StreamsGroupRecords::member));
                     case TARGET_EPOCH ->
-                        new TargetEpoch(key.string(false), value == null ? null : ConsumerGroupRecords.stamp(value));
+                        new TargetEpoch(
+                                key.kafkaString(false), value == null ? null : ConsumerGroupRecords.stamp(value));
                     case TARGET ->
-                        new Target(key.string(false), key.string(false), read(value, StreamsGroupRecords::target));
+                        new Target(
+                                key.kafkaString(false),
+                                key.kafkaString(false),
+                                read(value, StreamsGroupRecords::target));
                     case CURRENT ->
-                        new Current(key.string(false), key.string(false), read(value, StreamsGroupRecords::holding));
-                    case TOPOLOGY -> new Topology(key.string(false), read(value, StreamsGroupRecords::topology));
+                        new Current(
+                                key.kafkaString(false),
+                                key.kafkaString(false),
+                                read(value, StreamsGroupRecords::holding));
+                    case TOPOLOGY -> new Topology(key.kafkaString(false), read(value, StreamsGroupRecords::topology));
                     default -> null;
                 });
     }
@@ -212,19 +224,19 @@ final class StreamsGroupRecords {
 
     private static StreamsMember member(ByteReader in) {
         return new StreamsMember(
-                in.nullableString(true),
-                in.nullableString(true),
-                in.string(true),
-                in.string(true),
+                in.nullableKafkaString(true),
+                in.nullableKafkaString(true),
+                in.kafkaString(true),
+                in.kafkaString(true),
                 in.int32(),
                 in.int32(),
-                in.string(true),
+                in.kafkaString(true),
                 in.int8() < 0 ? null : endpoint(in),
                 pairs(in));
     }
 
     private static QueryEndpoint endpoint(ByteReader in) {
-        QueryEndpoint endpoint = new QueryEndpoint(in.string(true), Short.toUnsignedInt(in.int16()));
+        QueryEndpoint endpoint = new QueryEndpoint(in.kafkaString(true), Short.toUnsignedInt(in.int16()));
         in.skipTags();
         return endpoint;
     }
@@ -232,7 +244,7 @@ final class StreamsGroupRecords {
     private static Map<String, String> pairs(ByteReader in) {
         Map<String, String> pairs = new TreeMap<>();
         for (int left = in.count(true, ELEMENT_BYTES_MIN); left > 0; left--) {
-            pairs.put(in.string(true), in.string(true));
+            pairs.put(in.kafkaString(true), in.kafkaString(true));
             in.skipTags();
         }
         return pairs;
@@ -257,7 +269,7 @@ final class StreamsGroupRecords {
         Map<TaskKey, V> tasks = new TreeMap<>();
         for (Role role : Role.values()) {
             for (int left = in.count(true, ELEMENT_BYTES_MIN); left > 0; left--) {
-                tasks.put(new TaskKey(role, in.string(true)), partitions.get());
+                tasks.put(new TaskKey(role, in.kafkaString(true)), partitions.get());
             }
         }
         return tasks;
