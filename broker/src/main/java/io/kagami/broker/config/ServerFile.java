@@ -293,7 +293,8 @@ public final class ServerFile {
 
     /** Shows the value as it was written: what a config provider returned may be secret. */
     private void refuseValue(String key, String violation) {
-        errors.add(subject(key) + violation + ", not \"" + ConfigText.escape(file.written(key)) + "\"");
+        errors.add(subject(key) + violation + ", not \"" + ConfigText.escape(file.written(key)) + "\""
+                + ConfigText.quoteAdvice(file.written(key)));
     }
 
     private String subject(String key) {

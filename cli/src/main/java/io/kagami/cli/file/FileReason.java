@@ -6,7 +6,10 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 
-/** Says why a file could not be used; the exceptions of several cases have the path alone for a message. */
+/**
+ * Says why a file could not be used, without its path; the exceptions of several cases have the path alone for a message. The class of the same name in
+ * log-storage names the path too. The two modules share no dependency that could hold both.
+ */
 public final class FileReason {
     private FileReason() {}
 

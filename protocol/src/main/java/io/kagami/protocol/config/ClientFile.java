@@ -21,6 +21,7 @@ public final class ClientFile {
 
     private final String name;
     private final Map<String, String> origins = new LinkedHashMap<>();
+    private final Map<String, String> written = new LinkedHashMap<>();
     private final List<String> warnings = new ArrayList<>();
     private final Translation translation;
 
@@ -32,7 +33,7 @@ public final class ClientFile {
     public ClientFile(PropertiesSyntax syntax, Map<String, String> options, boolean brokerPaths) {
         name = syntax.name;
         PropertiesFile file = PropertiesFile.of(syntax);
-        Map<String, String> written = new LinkedHashMap<>(file.values());
+        written.putAll(file.values());
         written.keySet().forEach(key -> origins.put(key, file.where(key)));
         written.putAll(options);
         options.keySet().forEach(key -> origins.put(key, "--add-config"));
@@ -72,7 +73,9 @@ public final class ClientFile {
                 .filter(key -> problem.startsWith(ConfigText.key(key) + " "))
                 .toList();
         if (!leading.isEmpty()) {
-            return leading.stream().map(key -> Map.entry(origins.get(key), problem));
+            return leading.stream()
+                    .map(key -> Map.entry(
+                            origins.get(key), problem + ConfigText.quoteAdvice(String.valueOf(written.get(key)))));
         }
         return Stream.of(DOTTED_KEY
                 .matcher(problem)

@@ -6,6 +6,7 @@ import java.util.regex.Pattern;
 public final class ConfigText {
     private static final int CHARACTERS_MAX = 300;
     private static final Pattern KEY = Pattern.compile("[^./+]{1,24}([._][^./+]{0,32}){0,12}");
+    private static final Pattern QUOTED = Pattern.compile("[\"'\u201c\u2018].*[\"'\u201d\u2019]");
     private static final Pattern PUBLIC_VALUE =
             Pattern.compile(".*\\.(include|exclude|topics|servers|location|dirs?|paths?|file)");
 
@@ -32,6 +33,11 @@ public final class ConfigText {
         return words && key.length() <= CHARACTERS_MAX && KEY.matcher(key).matches()
                 ? escape(key)
                 : "(name hidden, as it may be part of a secret)";
+    }
+
+    /** Ends the refusal of a value that is quoted as in a shell. Empty for any other value. */
+    public static String quoteAdvice(String value) {
+        return QUOTED.matcher(value).matches() ? "; remove the quotes, which are part of the value" : "";
     }
 
     /** Whether the key holds patterns, addresses or paths. Any other value may be secret. */

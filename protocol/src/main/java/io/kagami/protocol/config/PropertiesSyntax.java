@@ -19,6 +19,8 @@ public final class PropertiesSyntax {
     private static final String INTENDED_ESCAPES = "tnrfu\\=:#!\"' \n";
     private static final Pattern KEY_WITHOUT_VALUE =
             Pattern.compile("[a-z]+\\.[a-z0-9.]+|([a-z]+|[\\w>-]+[._][\\w.>-]+)\\s*[=:][\\s\\\\]*");
+    private static final Pattern JAAS_STRING = Pattern.compile("\"(?:[^\"\\\\]++|\\\\.)*+\"|'[^']*+'");
+    private static final Pattern NO_BREAK_SPACE = Pattern.compile("[\u00a0\u2007\u202f]");
     private static final String CONTINUE =
             "If a value spans several lines, end each but the last with a backslash, with no space after it.";
 
@@ -127,7 +129,13 @@ public final class PropertiesSyntax {
         String value = entry.value();
         boolean beginsEntry = value.contains(".") || value.contains(" ");
         boolean mayEndInReference = value.endsWith("}");
-        if (key.endsWith("sasl.jaas.config") && beginsEntry && !value.contains(";") && !mayEndInReference) {
+        if (!key.endsWith("sasl.jaas.config")) {
+            return;
+        }
+        if (NO_BREAK_SPACE.matcher(JAAS_STRING.matcher(value).replaceAll("")).find()) {
+            errors.add(entry.where() + ": " + ConfigText.key(key)
+                    + " has a no-break space, as text from a web page does; replace it with a space");
+        } else if (beginsEntry && !value.contains(";") && !mayEndInReference) {
             errors.add(entry.where() + ": " + ConfigText.key(key) + " does not end with a semicolon. " + CONTINUE);
         }
     }

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -43,6 +44,20 @@ class PropertiesFileTest {
     }
 
     @Test
+    void aNoBreakSpaceMayBePartOfAPassword() {
+        String entry = "M required password=\"a\u00a0b\";";
+        assertThat(parse("sasl.jaas.config=" + entry).values()).containsEntry("sasl.jaas.config", entry);
+    }
+
+    @Test
+    void theRefusalOfAQuotedValueNamesTheQuotes() {
+        ClientFile file = new ClientFile(PropertiesSyntax.ofClient("a.b=\"1\"\nc.d=x", "f"), Map.of(), false);
+        assertThat(file.locate(List.of("a.b is wrong", "c.d is wrong")))
+                .containsExactly(
+                        "f:1: a.b is wrong; remove the quotes, which are part of the value", "f:2: c.d is wrong");
+    }
+
+    @Test
     void unusableFilesAreRefused() throws IOException {
         Path binary = Files.write(dir.resolve("store"), new byte[] {48, 1, 0, 0});
         assertThatThrownBy(() -> PropertiesFile.read(binary)).hasMessageContaining("binary");
@@ -71,6 +86,7 @@ class PropertiesFileTest {
                 "sasl.jaas.config=M required \\ \n password=\"canary\";",
                 "ssl.keystore.key=-----BEGIN KEY-----\ncanary==\n-----END KEY-----",
                 "ssl.keystore.key=\n-----BEGIN KEY-----\ncanary==\n-----END KEY-----",
+                "sasl.jaas.config=M\u00a0required password=\"canary\";",
                 "ssl.key.password=\ncanary",
                 "ssl.key.password=\\ucanary",
                 "ssl.key.password=${canary:canary}",
