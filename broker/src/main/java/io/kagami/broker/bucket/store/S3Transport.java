@@ -77,7 +77,8 @@ final class S3Transport implements SdkHttpClient {
         InputStream content =
                 response.responseBody().map(InputStream.class::cast).orElseGet(InputStream::nullInputStream);
         InputStream body = new FilterInputStream(content) {
-            // Does not wait for the rest. A connection whose body was read to its end is back in the pool, and stays open.
+            // Does not wait for the rest. A connection whose body was read to its end is back in the pool, and stays
+            // open.
             @Override
             public void close() {
                 request.abort();
