@@ -9,12 +9,12 @@ import io.kagami.cli.view.Table;
 import io.kagami.cli.view.TerminalText;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.BuildInfo;
+import io.kagami.protocol.JsonText.Inline;
 import io.kagami.protocol.MirrorMessages.NodeVersionsRequest;
 import io.kagami.protocol.MirrorMessages.NodeVersionsResponse;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.status.NodeVersion;
 import io.kagami.protocol.status.NodeVersion.State;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -118,20 +118,19 @@ final class VersionCommand implements Callable<Integer> {
                 .forEach(screen.err()::println);
     }
 
-    private static Map<String, Object> json(NodeVersion node) {
-        Map<String, Object> row = new LinkedHashMap<>();
-        row.put("node", node.node());
-        row.put("state", node.state().name());
-        row.putAll(json(node.version(), node.commit(), node.formatVersion()));
-        row.put("reason", node.reason());
-        return row;
+    private static NodeJson json(NodeVersion node) {
+        return new NodeJson(
+                node.node(),
+                node.state().name(),
+                json(node.version(), node.commit(), node.formatVersion()),
+                node.reason());
     }
 
-    private static Map<String, Object> json(String version, String commit, int formatVersion) {
-        Map<String, Object> build = new LinkedHashMap<>();
-        build.put("version", version);
-        build.put("commit", commit);
-        build.put("formatVersion", Json.known(formatVersion));
-        return build;
+    private record NodeJson(int node, String state, @Inline BuildJson build, String reason) {}
+
+    private static BuildJson json(String version, String commit, int formatVersion) {
+        return new BuildJson(version, commit, Json.known(formatVersion));
     }
+
+    private record BuildJson(String version, String commit, Long formatVersion) {}
 }

@@ -19,7 +19,6 @@ import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.Remedy;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -175,15 +174,13 @@ class PushCommandsTest {
     void aStoppedTopicThatIsPushedCountsOnceAndKeepsItsMirror() {
         MirrorDescription mirror =
                 describe(List.of(topic("a", "STOPPED", "STOPPED", null)), topic("a", "PUSHING", "PUSHING", null));
-        Map<String, Object> summary = new HashMap<>();
-        new MirrorSummary(mirror).addTo(summary);
+        MirrorSummary.SummaryJson summary = new MirrorSummary(mirror).json();
         MirrorProgress progress = new MirrorProgress(false);
         progress.onDescribed(List.of(mirror), 0);
 
-        assertThat(summary)
-                .containsEntry("state", "PUSHING")
-                .containsEntry("topicsByState", Map.of("PUSHING", 1L))
-                .containsEntry("worstLag", 60L);
+        assertThat(summary.state()).isEqualTo("PUSHING");
+        assertThat(summary.topicsByState()).isEqualTo(Map.of("PUSHING", 1L));
+        assertThat(summary.worstLag()).isEqualTo(60L);
         assertThat(progress.partitions()).isOne();
         assertThat(progress.panel().get(1)).containsPattern("40 ?%");
         assertThat(run("delete m --dry-run --json")).isOne();

@@ -11,14 +11,24 @@ import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+import java.lang.reflect.Method;
+import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
- * Converts between single-line JSON and maps, lists, strings, longs, doubles, booleans and null. It uses Jackson's streaming API,
- * because the broker reads the ledger at startup and loading databind would delay that.
+ * Writes records, maps, lists and plain values as JSON, and reads JSON as maps, lists, strings, longs, doubles, booleans and null. A record's components
+ * are the keys of its object, so renaming one changes the output.
+ *
+ * <p>It uses Jackson's streaming API. An {@code ObjectMapper} would add 0.2 s to a command's start. jackson-jr would add 0.03 s, but can neither leave out
+ * a single key nor inline a record, and reads a missing offset as 0.
  */
 public final class JsonText {
     private static final int DEPTH_MAX = 64;
@@ -28,6 +38,51 @@ public final class JsonText {
             .streamReadConstraints(
                     StreamReadConstraints.builder().maxNestingDepth(DEPTH_MAX).build())
             .build();
+
+    private static final ClassValue<List<Member>> MEMBERS = new ClassValue<>() {
+        @Override
+        protected List<Member> computeValue(Class<?> type) {
+            return Stream.of(type.getRecordComponents()).map(Member::of).toList();
+        }
+    };
+
+    /** The key is left out if the component is null, an empty list, {@link Emptiable empty}, or a primitive that is 0 or false. */
+    @Retention(RetentionPolicy.RUNTIME)
+    @Target(ElementType.RECORD_COMPONENT)
+    public @interface IfSet {}
+
+    /** The component is a record whose keys belong to the enclosing object. If it is null, they are left out. */
+    @Retention(RetentionPolicy.RUNTIME)
+    @Target(ElementType.RECORD_COMPONENT)
+    public @interface Inline {}
+
+    public interface Emptiable {
+        boolean isEmpty();
+    }
+
+    private record Member(Method accessor, boolean ifSet, boolean inline) {
+        static Member of(RecordComponent component) {
+            Method accessor = component.getAccessor();
+            accessor.setAccessible(true);
+            return new Member(
+                    accessor, component.isAnnotationPresent(IfSet.class), component.isAnnotationPresent(Inline.class));
+        }
+
+        boolean isUnset(Object value) {
+            return switch (value) {
+                case null -> true;
+                case List<?> list -> list.isEmpty();
+                case Emptiable other -> other.isEmpty();
+                case Boolean flag -> isPrimitive() && !flag;
+                case Number number -> isPrimitive() && number.doubleValue() == 0;
+                default -> false;
+            };
+        }
+
+        private boolean isPrimitive() {
+            return accessor.getReturnType().isPrimitive();
+        }
+    }
 
     private JsonText() {}
 
@@ -67,10 +122,28 @@ public final class JsonText {
                 writeValue(out, element);
             }
             out.writeEndArray();
+        } else if (value instanceof Record record) {
+            out.writeStartObject();
+            writeMembers(out, record);
+            out.writeEndObject();
         } else if (value == null || value instanceof Boolean || value instanceof Number) {
             out.writeObject(value);
         } else {
             out.writeString(value.toString());
+        }
+    }
+
+    private static void writeMembers(JsonGenerator out, Record record) throws IOException {
+        for (Member member : MEMBERS.get(record.getClass())) {
+            Object value = Reflection.call(() -> member.accessor().invoke(record));
+            if (member.inline()) {
+                if (value != null) {
+                    writeMembers(out, (Record) value);
+                }
+            } else if (!member.ifSet() || !member.isUnset(value)) {
+                out.writeFieldName(member.accessor().getName());
+                writeValue(out, value);
+            }
         }
     }
 

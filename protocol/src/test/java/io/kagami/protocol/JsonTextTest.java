@@ -3,6 +3,8 @@ package io.kagami.protocol;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kagami.protocol.JsonText.IfSet;
+import io.kagami.protocol.JsonText.Inline;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -19,6 +21,26 @@ class JsonTextTest {
         String json = JsonText.write(map);
         assertThat(json).isPrintable().doesNotContain("\n");
         assertThat(JsonText.read(json)).isEqualTo(map);
+    }
+
+    private record Part(int size) {}
+
+    private record Whole(
+            String name,
+            @IfSet String note,
+            @IfSet int count,
+            @IfSet Long ageMs,
+            @IfSet boolean flag,
+            @IfSet List<Part> parts,
+            @Inline Part part) {}
+
+    @Test
+    void aRecordHasItsComponentsInOrderExceptTheUnsetOnes() {
+        assertThat(JsonText.write(new Whole(null, null, 0, null, false, List.of(), null)))
+                .isEqualTo("{\"name\":null}");
+        assertThat(JsonText.write(new Whole("a", "", 1, 0L, true, List.of(new Part(2)), new Part(0)))
+                        .replace('"', '\''))
+                .isEqualTo("{'name':'a','note':'','count':1,'ageMs':0,'flag':true,'parts':[{'size':2}],'size':0}");
     }
 
     @Test

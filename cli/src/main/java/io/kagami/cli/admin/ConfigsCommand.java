@@ -9,6 +9,7 @@ import io.kagami.cli.view.Json;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.Table;
 import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.JsonText.Inline;
 import io.kagami.protocol.MirrorMessages.AlterClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorResource;
@@ -23,7 +24,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -256,14 +256,18 @@ abstract class ConfigsCommand extends AdminCommand {
         return ExitCode.DONE;
     }
 
-    private static Map<String, Object> jsonOf(ConfigEntry config) {
-        Map<String, Object> map = new LinkedHashMap<>();
-        map.put("key", config.name());
-        map.put("value", config.value());
-        map.put("from", from(config.source()));
-        map.put("readOnly", config.readOnly());
-        return map;
+    private static ConfigJson jsonOf(ConfigEntry config) {
+        return new ConfigJson(config.name(), config.value(), from(config.source()), config.readOnly());
     }
+
+    private record AlteredJson(
+            String entityType,
+            String entityName,
+            boolean ok,
+            List<String> warnings,
+            @Inline SourceReport.SourceJson source) {}
+
+    private record ConfigJson(String key, String value, String from, boolean readOnly) {}
 
     private static String value(ConfigEntry config) {
         return config.sensitive() ? "(hidden)" : config.value() == null ? "" : config.value();
@@ -295,14 +299,10 @@ abstract class ConfigsCommand extends AdminCommand {
             screen.out().println("Completed updating config for " + named() + ".");
             notes.forEach(note -> screen.out().println("  " + Printable.text(note)));
         }
-        Map<String, Object> result = new LinkedHashMap<>();
-        result.put("entityType", entity.plural);
-        result.put("entityName", name);
-        result.put("ok", true);
-        result.put("warnings", notes);
+        AlteredJson result = new AlteredJson(entity.plural, name, true, notes, null);
         if (entity == Entity.MIRRORS) {
             SourceReport report = SourceReport.of(wire, name, connection.context());
-            report.addTo(result, notes);
+            result = new AlteredJson(entity.plural, name, true, report.warningsAfter(notes), report.json());
             report.print(screen, json);
         }
         if (json) {

@@ -23,7 +23,6 @@ import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.SuggestedCommand;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -286,19 +285,27 @@ final class DeleteTopicsCommand extends AdminCommand {
 
     /** @param results empty for a dry run */
     private void printJson(List<Deletion> deletions, Map<String, Result<Void>> results) {
-        List<Map<String, Object>> rows = new ArrayList<>();
+        List<DeletionJson> rows = new ArrayList<>();
         for (Deletion deletion : deletions) {
             Result<Void> result = results.get(deletion.topic().name());
-            Map<String, Object> row = new LinkedHashMap<>();
-            row.put("topic", deletion.topic().name());
-            row.put("partitions", deletion.topic().partitions().size());
-            row.put("offsets", Json.known(deletion.records()));
-            row.put("groups", deletion.groups() == null ? null : List.copyOf(deletion.groups()));
-            row.put("mirror", deletion.mirror());
-            row.put("deleted", result != null && result.ok());
-            row.put("error", result == null || result.ok() ? null : Wire.errorName(result.errorCode()));
-            rows.add(row);
+            rows.add(new DeletionJson(
+                    deletion.topic().name(),
+                    deletion.topic().partitions().size(),
+                    Json.known(deletion.records()),
+                    deletion.groups() == null ? null : List.copyOf(deletion.groups()),
+                    deletion.mirror(),
+                    result != null && result.ok(),
+                    result == null || result.ok() ? null : Wire.errorName(result.errorCode())));
         }
         screen.out().println(Json.write(rows));
     }
+
+    private record DeletionJson(
+            String topic,
+            int partitions,
+            Long offsets,
+            List<String> groups,
+            String mirror,
+            boolean deleted,
+            String error) {}
 }

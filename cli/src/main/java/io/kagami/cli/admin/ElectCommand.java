@@ -15,7 +15,6 @@ import io.kagami.protocol.client.admin.Result;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -172,7 +171,7 @@ final class ElectCommand extends AdminCommand {
     private int report(Map<TopicPartition, Result<Void>> results) {
         long elected = results.values().stream().filter(Result::ok).count();
         if (json) {
-            List<Map<String, Object>> rows = new ArrayList<>();
+            List<ElectionJson> rows = new ArrayList<>();
             results.forEach((each, result) ->
                     rows.add(jsonOf(each, result.ok(), result.ok() ? null : Wire.errorName(result.errorCode()))));
             screen.out().println(Json.write(rows));
@@ -187,12 +186,9 @@ final class ElectCommand extends AdminCommand {
         return elected == results.size() ? ExitCode.DONE : ExitCode.FAILED;
     }
 
-    private static Map<String, Object> jsonOf(TopicPartition partition, boolean elected, String error) {
-        Map<String, Object> map = new LinkedHashMap<>();
-        map.put("topic", partition.topic());
-        map.put("partition", partition.partition());
-        map.put("elected", elected);
-        map.put("error", error);
-        return map;
+    private static ElectionJson jsonOf(TopicPartition partition, boolean elected, String error) {
+        return new ElectionJson(partition.topic(), partition.partition(), elected, error);
     }
+
+    private record ElectionJson(String topic, int partition, boolean elected, String error) {}
 }

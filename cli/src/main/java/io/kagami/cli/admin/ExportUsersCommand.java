@@ -7,8 +7,6 @@ import io.kagami.cli.view.Screen;
 import io.kagami.protocol.security.SourceUsers;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -47,17 +45,17 @@ final class ExportUsersCommand implements Runnable {
         SourceUsers input = inputs.read(screen.err()::println);
         UsersFile.write(input, output);
         if (json) {
-            List<Map<String, Object>> users = input.users().stream()
-                    .map(user -> UsersCommand.jsonOf(
+            List<UsersCommand.UserJson> users = input.users().stream()
+                    .map(user -> new UsersCommand.UserJson(
                             user.name(), List.copyOf(user.credentials().keySet())))
                     .toList();
-            screen.out()
-                    .println(Json.write(
-                            new TreeMap<>(Map.of("source", input.source(), "asOfMs", input.asOfMs(), "users", users))));
+            screen.out().println(Json.write(new ExportJson(input.asOfMs(), input.source(), users)));
         } else {
             screen.out()
                     .println("Wrote " + ImportUsersCommand.summary(input)
                             + ". Keep the file secret: its hashes allow password guessing.");
         }
     }
+
+    private record ExportJson(long asOfMs, String source, List<UsersCommand.UserJson> users) {}
 }

@@ -146,15 +146,14 @@ abstract class GroupsCommand extends AdminCommand {
 
     private void list(List<Listed> groups) {
         if (json) {
-            List<Map<String, Object>> list = new ArrayList<>();
+            List<GroupJson> list = new ArrayList<>();
             for (Listed group : groups) {
-                Map<String, Object> map = new LinkedHashMap<>();
-                map.put("group", group.group());
-                map.put("type", group.type());
-                map.put("protocolType", group.protocolType().isEmpty() ? null : group.protocolType());
-                map.put("state", group.state());
-                map.put("coordinator", group.coordinator());
-                list.add(map);
+                list.add(new GroupJson(
+                        group.group(),
+                        group.type(),
+                        group.protocolType().isEmpty() ? null : group.protocolType(),
+                        group.state(),
+                        group.coordinator()));
             }
             screen.out().println(Json.write(list));
         } else if (groups.isEmpty()) {
@@ -171,21 +170,22 @@ abstract class GroupsCommand extends AdminCommand {
         }
     }
 
+    private record GroupJson(String group, String type, String protocolType, String state, int coordinator) {}
+
     private void describe(Wire wire, Groups groups, List<Listed> listed) {
         List<Row> rows = rows(wire, groups, listed);
         if (json) {
-            List<Map<String, Object>> list = new ArrayList<>();
+            List<OffsetJson> list = new ArrayList<>();
             for (Row row : rows) {
-                Map<String, Object> map = new LinkedHashMap<>();
-                map.put("group", Printable.shorten(row.group.group()));
-                map.put("topic", row.partition.topic());
-                map.put("partition", row.partition.partition());
-                map.put("committedOffset", row.committed);
-                map.put("endOffset", Json.known(row.end));
-                map.put("lag", Json.known(row.lag()));
-                map.put("state", row.group.state());
-                map.put("members", Json.known(row.group.members()));
-                list.add(map);
+                list.add(new OffsetJson(
+                        Printable.shorten(row.group.group()),
+                        row.partition.topic(),
+                        row.partition.partition(),
+                        row.committed,
+                        Json.known(row.end),
+                        Json.known(row.lag()),
+                        row.group.state(),
+                        Json.known(row.group.members())));
             }
             screen.out().println(Json.write(list));
         } else if (rows.isEmpty()) {
@@ -206,6 +206,16 @@ abstract class GroupsCommand extends AdminCommand {
         }
     }
 
+    private record OffsetJson(
+            String group,
+            String topic,
+            int partition,
+            long committedOffset,
+            Long endOffset,
+            Long lag,
+            String state,
+            Long members) {}
+
     private static List<Row> rows(Wire wire, Groups groups, List<Listed> listed) {
         Map<Listed, Map<TopicPartition, Groups.Position>> committed = new LinkedHashMap<>();
         listed.forEach(group -> committed.put(group, groups.positions(group.group(), group.isShare())));
@@ -224,6 +234,6 @@ abstract class GroupsCommand extends AdminCommand {
             offsets.forEach((partition, offset) -> rows.add(
                     new Row(described, partition, offset.offset(), ends.getOrDefault(partition, -1L), offset.lag())));
         });
-        return rows;
+        return List.copyOf(rows);
     }
 }

@@ -17,7 +17,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
@@ -86,15 +85,14 @@ final class GrowCommand extends AdminCommand {
                 reassign(wire, plan);
                 awaitReassignments(wire);
             }
-            Map<String, Object> result = new LinkedHashMap<>();
-            result.put("dryRun", dryRun);
-            result.put("addedVoters", voters);
-            result.put("reassignedPartitions", plan.size());
+            GrowthJson result = new GrowthJson(dryRun, voters, plan.size());
             String text = dryRun ? missing : "The quorum and every partition now have at least three nodes.";
             screen.out().println(json ? Json.write(result) : text);
             return ExitCode.DONE;
         }
     }
+
+    private record GrowthJson(boolean dryRun, int addedVoters, int reassignedPartitions) {}
 
     private static DescribeQuorumResponseData.PartitionData quorum(Wire wire) {
         DescribeQuorumResponseData response = wire.callAny(QuorumCalls.describe());
@@ -144,11 +142,12 @@ final class GrowCommand extends AdminCommand {
     private static void reassign(Wire wire, Map<TopicPartition, List<Integer>> plan) {
         AlterPartitionReassignmentsResponseData response = wire.callAny(ReassignmentCalls.begin(plan));
         wire.check(response.errorCode(), response.errorMessage(), "Cannot add replicas");
-        response.responses().forEach(topic -> topic.partitions()
-                .forEach(each -> wire.check(
-                        each.errorCode(),
-                        each.errorMessage(),
-                        "Cannot add replicas to " + topic.name() + "-" + each.partitionIndex())));
+        response.responses()
+                .forEach(topic -> topic.partitions()
+                        .forEach(each -> wire.check(
+                                each.errorCode(),
+                                each.errorMessage(),
+                                "Cannot add replicas to " + topic.name() + "-" + each.partitionIndex())));
     }
 
     /** Asks every broker, because one that has yet to apply the reassignments would report none. */

@@ -24,11 +24,9 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -134,20 +132,27 @@ final class ImportUsersCommand extends AdminCommand {
     }
 
     private void printJson(SourceUsers input, ImportUsersResponse response) {
-        Map<String, Object> result = new LinkedHashMap<>();
-        result.put("source", input.source());
-        result.put("asOfMs", input.asOfMs());
-        result.put("dryRun", dryRun);
-        result.put(
-                "users",
-                response.users().stream()
-                        .map(user -> new TreeMap<>(Map.of(
-                                "user", user.name(), "outcome", user.outcome().name())))
-                        .toList());
-        result.put("warnings", response.notices().stream().map(Notice::text).toList());
-        result.put("notices", NoticeJson.of(response.notices()));
-        screen.out().println(Json.write(result));
+        screen.out()
+                .println(Json.write(new ImportJson(
+                        input.source(),
+                        input.asOfMs(),
+                        dryRun,
+                        response.users().stream()
+                                .map(user -> new UserJson(user.outcome().name(), user.name()))
+                                .toList(),
+                        response.notices().stream().map(Notice::text).toList(),
+                        NoticeJson.of(response.notices()))));
     }
+
+    private record UserJson(String outcome, String user) {}
+
+    private record ImportJson(
+            String source,
+            long asOfMs,
+            boolean dryRun,
+            List<UserJson> users,
+            List<String> warnings,
+            List<NoticeJson> notices) {}
 
     private void print(SourceUsers input, List<ImportedUser> users) {
         Map<Outcome, List<String>> byOutcome = new EnumMap<>(Outcome.class);

@@ -242,15 +242,23 @@ final class ResetOffsetsCommand extends AdminCommand {
     }
 
     /** @param result null for a dry run */
-    private static Map<String, Object> jsonOf(Change change, Result<Void> result) {
-        Map<String, Object> map = new LinkedHashMap<>();
-        map.put("topic", change.partition().topic());
-        map.put("partition", change.partition().partition());
-        map.put("oldOffset", Json.known(change.oldOffset()));
-        map.put("newOffset", change.newOffset());
-        map.put("clamped", change.clamped());
-        map.put("reset", result != null && result.ok());
-        map.put("error", result == null || result.ok() ? null : Wire.errorName(result.errorCode()));
-        return map;
+    private static ResetJson jsonOf(Change change, Result<Void> result) {
+        return new ResetJson(
+                change.partition().topic(),
+                change.partition().partition(),
+                Json.known(change.oldOffset()),
+                change.newOffset(),
+                change.clamped(),
+                result != null && result.ok(),
+                result == null || result.ok() ? null : Wire.errorName(result.errorCode()));
     }
+
+    private record ResetJson(
+            String topic,
+            int partition,
+            Long oldOffset,
+            long newOffset,
+            boolean clamped,
+            boolean reset,
+            String error) {}
 }

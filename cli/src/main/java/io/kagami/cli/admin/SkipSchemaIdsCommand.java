@@ -17,7 +17,6 @@ import io.kagami.protocol.records.RegistryTopics;
 import io.kagami.protocol.records.SchemaIds;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Command;
@@ -108,12 +107,7 @@ final class SkipSchemaIdsCommand extends AdminCommand {
 
     private void print(String address, boolean skips, Map<String, Long> nextIds) {
         if (json) {
-            Map<String, Object> result = new LinkedHashMap<>();
-            result.put("topic", topic);
-            result.put("skipped", skips ? count : 0);
-            result.put("dryRun", dryRun);
-            result.put("nextIds", nextIds);
-            screen.out().println(Json.write(result));
+            screen.out().println(Json.write(new SkipJson(topic, skips ? count : 0, dryRun, nextIds)));
             return;
         }
         String where = " in " + topic + " at " + address + ".";
@@ -127,4 +121,6 @@ final class SkipSchemaIdsCommand extends AdminCommand {
                         + (dryRun && skips ? " would be " : " is ") + id + "."));
         screen.out().println("Any other context starts at ID 1. If your applications use one, name it with --context.");
     }
+
+    private record SkipJson(String topic, long skipped, boolean dryRun, Map<String, Long> nextIds) {}
 }

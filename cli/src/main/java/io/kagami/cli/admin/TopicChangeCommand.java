@@ -88,13 +88,13 @@ abstract class TopicChangeCommand extends AdminCommand {
         require(partitions > 0, "--partitions must be at least 1");
         try (Wire wire = connection.connect(clusters, CHANGE_TIME)) {
             String done = change(wire, (int) CHANGE_TIME.toMillis());
-            Map<String, Object> result = new LinkedHashMap<>();
-            result.put("topic", topic);
-            result.put("partitions", partitions);
+            TopicJson result = new TopicJson(topic, partitions);
             screen.out().println(json ? Json.write(result) : done);
         }
         return ExitCode.DONE;
     }
+
+    private record TopicJson(String topic, int partitions) {}
 
     /** A cluster with ZooKeeper does not forward these requests. */
     static <R> R onController(Wire wire, Call<R> call) {

@@ -17,7 +17,6 @@ import io.kagami.protocol.client.ClusterMetadata.Topic;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -150,10 +149,11 @@ abstract class TopicsCommand extends AdminCommand {
     static Map<TopicPartition, String[]> mirrors(Wire wire, ClusterMetadata metadata) {
         Map<TopicPartition, String[]> mirrors = new HashMap<>();
         for (MirrorDescription mirror : describeMirrors(wire, metadata)) {
-            mirror.topics().forEach(topic -> topic.partitions()
-                    .forEach(p -> mirrors.put(
-                            new TopicPartition(topic.topic(), p.partition()),
-                            new String[] {mirror.mirror(), p.state()})));
+            mirror.topics()
+                    .forEach(topic -> topic.partitions()
+                            .forEach(p -> mirrors.put(
+                                    new TopicPartition(topic.topic(), p.partition()),
+                                    new String[] {mirror.mirror(), p.state()})));
         }
         return mirrors;
     }
@@ -220,39 +220,51 @@ abstract class TopicsCommand extends AdminCommand {
         return table;
     }
 
-    private static List<Map<String, Object>> topicsJson(List<Row> rows) {
-        List<Map<String, Object>> list = new ArrayList<>();
+    private static List<TopicJson> topicsJson(List<Row> rows) {
+        List<TopicJson> list = new ArrayList<>();
         byTopic(rows).forEach((name, of) -> {
-            Map<String, Object> map = new LinkedHashMap<>();
-            map.put("topic", name);
-            map.put("topicId", id(of.get(0).topic));
-            map.put("partitions", of.size());
-            map.put("offsets", Json.known(spans(of)));
-            map.put("bytes", Json.known(bytes(of)));
-            map.put("mirror", of.get(0).mirror);
-            list.add(map);
+            list.add(new TopicJson(
+                    name,
+                    id(of.get(0).topic),
+                    of.size(),
+                    Json.known(spans(of)),
+                    Json.known(bytes(of)),
+                    of.get(0).mirror));
         });
         return list;
     }
 
-    private static List<Map<String, Object>> partitionsJson(List<Row> rows) {
-        List<Map<String, Object>> list = new ArrayList<>();
+    private record TopicJson(String topic, String topicId, int partitions, Long offsets, Long bytes, String mirror) {}
+
+    private static List<PartitionJson> partitionsJson(List<Row> rows) {
+        List<PartitionJson> list = new ArrayList<>();
         for (Row row : rows) {
-            Map<String, Object> map = new LinkedHashMap<>();
-            map.put("topic", row.topic.name());
-            map.put("topicId", id(row.topic));
-            map.put("partition", row.partition.partition());
-            map.put("leader", row.partition.leader() < 0 ? null : row.partition.leader());
-            map.put("leaderEpoch", Json.known(row.partition.leaderEpoch()));
-            map.put("startOffset", Json.known(row.start));
-            map.put("endOffset", Json.known(row.end));
-            map.put("bytes", Json.known(row.bytes));
-            map.put("mirror", row.mirror);
-            map.put("state", row.state);
-            list.add(map);
+            list.add(new PartitionJson(
+                    row.topic.name(),
+                    id(row.topic),
+                    row.partition.partition(),
+                    row.partition.leader() < 0 ? null : row.partition.leader(),
+                    Json.known(row.partition.leaderEpoch()),
+                    Json.known(row.start),
+                    Json.known(row.end),
+                    Json.known(row.bytes),
+                    row.mirror,
+                    row.state));
         }
         return list;
     }
+
+    private record PartitionJson(
+            String topic,
+            String topicId,
+            int partition,
+            Integer leader,
+            Long leaderEpoch,
+            Long startOffset,
+            Long endOffset,
+            Long bytes,
+            String mirror,
+            String state) {}
 
     private static Map<String, List<Row>> byTopic(List<Row> rows) {
         Map<String, List<Row>> topics = new TreeMap<>();

@@ -12,7 +12,6 @@ import io.kagami.protocol.Printable;
 import io.kagami.protocol.client.admin.SecurityCalls;
 import io.kagami.protocol.config.TextFile;
 import java.nio.file.Path;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -55,12 +54,7 @@ final class UsersCommand implements Runnable {
         return new TreeMap<>(wire.value(wire.callAny(SecurityCalls.scramUsers()), "Cannot list the users"));
     }
 
-    static Map<String, Object> jsonOf(String user, List<String> mechanisms) {
-        Map<String, Object> map = new LinkedHashMap<>();
-        map.put("user", user);
-        map.put("mechanisms", mechanisms);
-        return map;
-    }
+    record UserJson(String user, List<String> mechanisms) {}
 
     @Command(name = "list", description = "List the users and their mechanisms.", footer = "  kagami users list")
     static final class Listing extends AdminCommand {
@@ -77,7 +71,7 @@ final class UsersCommand implements Runnable {
             if (json) {
                 screen.out()
                         .println(Json.write(users.entrySet().stream()
-                                .map(user -> jsonOf(user.getKey(), user.getValue()))
+                                .map(user -> new UserJson(user.getKey(), user.getValue()))
                                 .toList()));
             } else if (users.isEmpty()) {
                 screen.err().println("No users.");
@@ -155,11 +149,13 @@ final class UsersCommand implements Runnable {
                 }
             }
             if (json) {
-                screen.out().println(Json.write(jsonOf(user, mechanisms)));
+                screen.out().println(Json.write(new UserJson(user, mechanisms)));
             }
-            existing.stream().filter(name -> !mechanisms.contains(name)).forEach(name -> screen.err()
-                    .println("Warning: the " + name
-                            + " credential keeps its password. Omit --mechanism to replace both."));
+            existing.stream()
+                    .filter(name -> !mechanisms.contains(name))
+                    .forEach(name -> screen.err()
+                            .println("Warning: the " + name
+                                    + " credential keeps its password. Omit --mechanism to replace both."));
         }
 
         private String askPassword(boolean exists) {
@@ -233,7 +229,7 @@ final class UsersCommand implements Runnable {
                     }
                 }
                 if (json) {
-                    screen.out().println(Json.write(jsonOf(user, mechanisms)));
+                    screen.out().println(Json.write(new UserJson(user, mechanisms)));
                 }
             }
             return ExitCode.DONE;

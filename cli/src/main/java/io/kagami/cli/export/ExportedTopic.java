@@ -5,7 +5,6 @@ import io.kagami.protocol.client.admin.ConfigCalls;
 import io.kagami.protocol.client.admin.ConfigEntry;
 import io.kagami.protocol.client.admin.Result;
 import io.kagami.protocol.status.CommandText;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -63,23 +62,9 @@ public record ExportedTopic(String name, Map<String, String> configs, List<Parti
                         .collect(Collectors.joining());
     }
 
-    public Map<String, Object> json() {
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("topic", name);
-        json.put("configs", configs);
-        json.put(
-                "partitions",
-                partitions.stream().map(ExportedTopic::partitionJson).toList());
-        return json;
+    public TopicJson json() {
+        return new TopicJson(name, configs, partitions);
     }
 
-    private static Map<String, Object> partitionJson(PartitionExport.Result result) {
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("partition", result.partition());
-        json.put("startOffset", result.startOffset());
-        json.put("endOffset", result.endOffset());
-        json.put("records", result.records());
-        json.put("bytes", result.bytes());
-        return json;
-    }
+    public record TopicJson(String topic, Map<String, String> configs, List<PartitionExport.Result> partitions) {}
 }

@@ -5,9 +5,7 @@ import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.Table;
 import io.kagami.protocol.status.ListedRange;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 
 /** Kept ranges as a table and as JSON. */
 record RangeList(List<ListedRange> ranges) {
@@ -31,19 +29,31 @@ record RangeList(List<ListedRange> ranges) {
         }
     }
 
-    private static Map<String, Object> json(ListedRange range) {
-        Map<String, Object> map = new LinkedHashMap<>();
-        map.put("id", range.id().toString());
-        map.put("mirror", range.mirror().isEmpty() ? null : range.mirror());
-        map.put("topic", range.topic());
-        map.put("partition", range.partition());
-        map.put("firstOffset", range.fromOffset());
-        map.put("lastOffset", range.toOffset() - 1);
-        map.put("cause", range.cause().name());
-        map.put("records", range.records());
-        map.put("exact", range.exact());
-        map.put("bytes", range.bytes());
-        map.put("tailBackup", range.backup());
-        return map;
+    private static RangeJson json(ListedRange range) {
+        return new RangeJson(
+                range.id().toString(),
+                range.mirror().isEmpty() ? null : range.mirror(),
+                range.topic(),
+                range.partition(),
+                range.fromOffset(),
+                range.toOffset() - 1,
+                range.cause().name(),
+                range.records(),
+                range.exact(),
+                range.bytes(),
+                range.backup());
     }
+
+    private record RangeJson(
+            String id,
+            String mirror,
+            String topic,
+            int partition,
+            long firstOffset,
+            long lastOffset,
+            String cause,
+            long records,
+            boolean exact,
+            long bytes,
+            boolean tailBackup) {}
 }

@@ -12,6 +12,7 @@ import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.TopicNotes;
 import io.kagami.cli.wire.Ledger;
 import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.JsonText.Inline;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorMessages.TopicResult;
@@ -200,12 +201,12 @@ public final class SalvageAction extends MirrorAction {
         if (json) {
             List<TopicResult> totals =
                     results.values().stream().map(this::withTotal).toList();
-            Map<String, Object> map = MirrorResult.ofTopics(this, mirror, false)
-                    .resultJson(new MirrorResponse((short) 0, null, totals, List.of()), ok);
-            map.put("clusterId", clusterId);
-            map.put("records", records());
-            map.put("files", tails.json());
-            printJson(map);
+            printJson(new SavedJson(
+                    MirrorResult.ofTopics(this, mirror, false)
+                            .resultJson(new MirrorResponse((short) 0, null, totals, List.of()), ok),
+                    clusterId,
+                    records(),
+                    tails.json()));
         } else {
             printTails(tails, clusterId);
         }
@@ -301,4 +302,7 @@ public final class SalvageAction extends MirrorAction {
             print(tails.files());
         }
     }
+
+    private record SavedJson(
+            @Inline MirrorResult.ResultJson result, String clusterId, long records, List<SavedTails.TailJson> files) {}
 }

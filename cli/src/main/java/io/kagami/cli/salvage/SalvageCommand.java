@@ -10,6 +10,7 @@ import io.kagami.cli.view.Table;
 import io.kagami.cli.view.TerminalText;
 import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.JsonText.IfSet;
 import io.kagami.protocol.records.MalformedRecords;
 import io.kagami.protocol.records.PinnedRange;
 import io.kagami.protocol.records.RecordView;
@@ -21,9 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.function.LongPredicate;
@@ -133,19 +132,29 @@ public final class SalvageCommand {
                     file);
         }
 
-        Map<String, Object> json() {
-            Map<String, Object> map = new LinkedHashMap<>();
-            map.put("topic", topic);
-            map.put("partition", Json.known(partition));
-            map.put("firstOffset", Json.known(firstOffset));
-            map.put("lastOffset", Json.known(lastOffset));
-            map.put("batches", batches);
-            map.put("bytes", bytes);
-            map.put("whole", whole);
-            map.put("file", file);
-            pinned.ifPresent(range -> map.put("pin", range.pin()));
-            return map;
+        FileJson json() {
+            return new FileJson(
+                    topic,
+                    Json.known(partition),
+                    Json.known(firstOffset),
+                    Json.known(lastOffset),
+                    batches,
+                    bytes,
+                    whole,
+                    file,
+                    pinned.map(PinnedRange::pin).orElse(null));
         }
+
+        private record FileJson(
+                String topic,
+                Long partition,
+                Long firstOffset,
+                Long lastOffset,
+                long batches,
+                long bytes,
+                boolean whole,
+                Path file,
+                @IfSet String pin) {}
     }
 
     private static List<Path> files(Path salvage) {
@@ -249,21 +258,15 @@ public final class SalvageCommand {
     }
 
     private static String json(RecordView each, boolean base64) {
-        Map<String, Object> shown = new LinkedHashMap<>();
-        shown.put("offset", each.offset());
-        shown.put("timestamp", each.timestamp());
-        shown.put("key", text(each.key(), base64));
-        shown.put("value", text(each.value(), base64));
-        List<Object> headers = new ArrayList<>();
-        each.headers().forEach(header -> {
-            Map<String, Object> one = new LinkedHashMap<>();
-            one.put("key", header.key());
-            one.put("value", text(header.value(), base64));
-            headers.add(one);
-        });
-        shown.put("headers", headers);
-        return Json.write(shown);
+        List<HeaderJson> headers = new ArrayList<>();
+        each.headers().forEach(header -> headers.add(new HeaderJson(header.key(), text(header.value(), base64))));
+        return Json.write(new RecordJson(
+                each.offset(), each.timestamp(), text(each.key(), base64), text(each.value(), base64), headers));
     }
+
+    private record RecordJson(long offset, long timestamp, String key, String value, List<HeaderJson> headers) {}
+
+    private record HeaderJson(String key, String value) {}
 
     private static String line(RecordView each, boolean base64) {
         StringJoiner line = new StringJoiner("\t")

@@ -26,7 +26,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -488,27 +487,45 @@ public final class SalvageProduceCommand implements Callable<Integer> {
             }
         }
 
-        Map<String, Object> report() {
-            Map<String, Object> map = new LinkedHashMap<>();
-            map.put("file", job.records().source().toString());
-            map.put("topic", topic);
-            map.put("partition", job.partition());
-            map.put("records", job.records().count());
-            map.put("controlRecords", job.records().controls());
-            map.put("abortedRecords", job.records().aborted());
-            map.put("unfinishedRecords", job.records().unfinished());
-            map.put("transactionalRecords", job.records().transactional());
-            map.put("alreadyWritten", missing.skipped(Skip.PRODUCED_EARLIER));
-            map.put("alreadyPresent", missing.skipped(Skip.AT_ORIGINAL_OFFSET));
-            map.put("skippedTransactional", missing.skipped(Skip.TRANSACTION));
-            map.put("schemaConflicts", conflicts.count(job.records().source()));
-            map.put("tailBackup", job.records().isBackup());
-            map.put("dryRun", !yes);
-            map.put("written", written);
-            map.put("firstOffset", Json.known(written == 0 ? -1 : writer.firstOffset()));
-            map.put("lastOffset", Json.known(written == 0 ? -1 : writer.endOffset() - 1));
-            return map;
+        ProducedJson report() {
+            return new ProducedJson(
+                    job.records().source().toString(),
+                    topic,
+                    job.partition(),
+                    job.records().count(),
+                    job.records().controls(),
+                    job.records().aborted(),
+                    job.records().unfinished(),
+                    job.records().transactional(),
+                    missing.skipped(Skip.PRODUCED_EARLIER),
+                    missing.skipped(Skip.AT_ORIGINAL_OFFSET),
+                    missing.skipped(Skip.TRANSACTION),
+                    conflicts.count(job.records().source()),
+                    job.records().isBackup(),
+                    !yes,
+                    written,
+                    Json.known(written == 0 ? -1 : writer.firstOffset()),
+                    Json.known(written == 0 ? -1 : writer.endOffset() - 1));
         }
+
+        private record ProducedJson(
+                String file,
+                String topic,
+                int partition,
+                long records,
+                long controlRecords,
+                long abortedRecords,
+                long unfinishedRecords,
+                long transactionalRecords,
+                long alreadyWritten,
+                long alreadyPresent,
+                long skippedTransactional,
+                long schemaConflicts,
+                boolean tailBackup,
+                boolean dryRun,
+                long written,
+                Long firstOffset,
+                Long lastOffset) {}
 
         private void flush(ProduceJournal journal) {
             if (batch.isEmpty()) {

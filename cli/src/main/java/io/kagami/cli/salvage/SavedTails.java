@@ -10,7 +10,6 @@ import io.kagami.protocol.status.KeptId;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -27,7 +26,7 @@ final class SavedTails {
     private static final int IDS_PER_COMMAND = 200;
 
     private final Function<LedgerEntry, Optional<KeptId>> idOf;
-    private final List<Map<String, Object>> json = new ArrayList<>();
+    private final List<TailJson> json = new ArrayList<>();
 
     /** By topic and partition. A schema registry comes first, because its command warns of the IDs that the other topics' records must not have. */
     private final Map<String, Map<Integer, List<KeptId>>> ids =
@@ -64,16 +63,18 @@ final class SavedTails {
             files.add("  node " + entry.salvaged().broker() + ": "
                     + Printable.text(entry.salvaged().path()));
         });
-        Map<String, Object> row = new LinkedHashMap<>();
-        row.put("topic", entry.topic());
-        row.put("partition", entry.partition());
-        row.put("firstOffset", entry.firstOffset());
-        row.put("lastOffset", entry.lastOffset());
-        row.put("bytes", entry.bytes());
-        row.put("broker", id.isPresent() ? null : entry.salvaged().broker());
-        row.put("path", id.map(KeptId::toString).orElse(entry.salvaged().path()));
-        json.add(row);
+        json.add(new TailJson(
+                entry.topic(),
+                entry.partition(),
+                entry.firstOffset(),
+                entry.lastOffset(),
+                entry.bytes(),
+                id.isPresent() ? null : entry.salvaged().broker(),
+                id.map(KeptId::toString).orElse(entry.salvaged().path())));
     }
+
+    record TailJson(
+            String topic, int partition, long firstOffset, long lastOffset, long bytes, Integer broker, String path) {}
 
     private static void append(List<KeptId> ids, KeptId next) {
         boolean continues = !ids.isEmpty()
@@ -86,7 +87,7 @@ final class SavedTails {
         return ids.containsKey(topic);
     }
 
-    List<Map<String, Object>> json() {
+    List<TailJson> json() {
         return json;
     }
 

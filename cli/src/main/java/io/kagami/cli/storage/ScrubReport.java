@@ -12,7 +12,6 @@ import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.status.NodeScrub;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -94,33 +93,37 @@ final class ScrubReport {
         return age.toMinutes() >= 2 ? age.toMinutes() + " min ago" : age.toSeconds() + " s ago";
     }
 
-    Map<String, Object> json() {
-        Map<String, Object> map = new LinkedHashMap<>();
-        map.put("clean", isClean());
-        map.put("nodes", nodes.values().stream().map(ScrubReport::json).toList());
-        map.put("findings", FindingLines.json(findings()));
-        return map;
+    ScrubJson json() {
+        return new ScrubJson(
+                isClean(), nodes.values().stream().map(ScrubReport::json).toList(), FindingLines.json(findings()));
     }
 
-    private static Map<String, Object> json(NodeScrub node) {
-        Map<String, Object> last = new LinkedHashMap<>();
-        last.put("rebuiltSegments", node.lastPass().rebuiltSegments());
-        last.put("repairedSegments", node.lastPass().repairedSegments());
-        last.put("repairedFiles", node.lastPass().repairedFiles());
-        last.put("lostRanges", node.lastPass().lostRanges());
-        last.put("skippedLogs", node.lastPass().skippedLogs());
+    record ScrubJson(boolean clean, List<NodeJson> nodes, List<FindingLines.FindingJson> findings) {}
 
-        Map<String, Object> map = new LinkedHashMap<>();
-        map.put("node", node.node());
-        map.put("state", node.state().name());
-        map.put("pass", node.pass());
-        map.put("endedPass", node.endedPass());
-        map.put("completeAgoMs", Json.known(node.completeAgoMs()));
-        map.put("bytes", node.progress().bytes());
-        map.put("totalBytes", node.progress().totalBytes());
-        map.put("logs", node.progress().logs());
-        map.put("totalLogs", node.progress().totalLogs());
-        map.put("lastPass", node.endedPass() == 0 ? null : last);
-        return map;
+    private static NodeJson json(NodeScrub node) {
+
+        return new NodeJson(
+                node.node(),
+                node.state().name(),
+                node.pass(),
+                node.endedPass(),
+                Json.known(node.completeAgoMs()),
+                node.progress().bytes(),
+                node.progress().totalBytes(),
+                node.progress().logs(),
+                node.progress().totalLogs(),
+                node.endedPass() == 0 ? null : node.lastPass());
     }
+
+    record NodeJson(
+            int node,
+            String state,
+            long pass,
+            long endedPass,
+            Long completeAgoMs,
+            long bytes,
+            long totalBytes,
+            long logs,
+            long totalLogs,
+            NodeScrub.Results lastPass) {}
 }

@@ -29,21 +29,10 @@ public final class UsersFile {
 
     /** Replaces the file atomically with one that only its owner can read. */
     public static void write(SourceUsers input, Path file) {
-        Map<String, Object> users = new TreeMap<>();
+        Map<String, Map<String, String>> users = new TreeMap<>();
         input.users().forEach(user -> users.put(user.name(), user.credentials()));
-        String json = Json.write(new TreeMap<>(Map.<String, Object>of(
-                "format",
-                FORMAT,
-                "source",
-                input.source(),
-                "asOfMs",
-                input.asOfMs(),
-                "position",
-                input.position(),
-                "extent",
-                input.extent(),
-                "users",
-                users)));
+        String json = Json.write(
+                new FileJson(input.asOfMs(), input.extent(), FORMAT, input.position(), input.source(), users));
         String failure = "Cannot write " + Printable.text(file.toString()) + ": ";
         if (Files.exists(file, LinkOption.NOFOLLOW_LINKS) && !Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
             throw new Refused(failure + "it is a directory, link or device. Name a regular file.");
@@ -83,4 +72,12 @@ public final class UsersFile {
                 .orElse(Extent.UNKNOWN);
         return new SourceUsers(textAt(root, "source"), asOfMs, position, extent, users);
     }
+
+    private record FileJson(
+            long asOfMs,
+            Extent extent,
+            String format,
+            long position,
+            String source,
+            Map<String, Map<String, String>> users) {}
 }

@@ -4,6 +4,7 @@ import io.kagami.cli.view.FindingLines;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Table;
+import io.kagami.protocol.JsonText.IfSet;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.ReplicaFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
@@ -11,9 +12,7 @@ import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.ToLongFunction;
@@ -161,43 +160,54 @@ public final class VerifyReport {
                 + (unpushed == 0 ? "" : " The target lacks the last " + Numbers.count(unpushed) + " offsets.");
     }
 
-    public Map<String, Object> json() {
-        Map<String, Object> map = new LinkedHashMap<>();
-        map.put("mirror", scope.mirror());
-        map.put("ok", isEqual());
-        map.put("bytes", bytes());
-        map.put("elapsedMs", elapsedMs);
-        map.put("partitions", partitions.stream().map(VerifyReport::json).toList());
-        map.put("findings", FindingLines.json(findings));
-        return map;
+    public VerifyJson json() {
+        return new VerifyJson(
+                scope.mirror(),
+                isEqual(),
+                bytes(),
+                elapsedMs,
+                partitions.stream().map(VerifyReport::json).toList(),
+                FindingLines.json(findings));
     }
 
-    private static Map<String, Object> json(PartitionProgress partition) {
-        Map<String, Object> map = new LinkedHashMap<>();
-        map.put("topic", partition.range().topic());
-        map.put("partition", partition.range().partition());
-        map.put("offsets", partition.comparedOffsets());
-        map.put("bytes", partition.bytes());
-        map.put("unmirroredOffsets", partition.unmirroredOffsets());
-        if (partition.isPushed()) {
-            map.put("pushed", true);
-            map.put("unpushedOffsets", partition.unpushedOffsets());
-        }
-        map.put("complete", partition.findings().isEmpty());
-        map.put(
-                "differences",
+    public record VerifyJson(
+            String mirror,
+            boolean ok,
+            long bytes,
+            long elapsedMs,
+            List<PartitionJson> partitions,
+            List<FindingLines.FindingJson> findings) {}
+
+    private static PartitionJson json(PartitionProgress partition) {
+        return new PartitionJson(
+                partition.range().topic(),
+                partition.range().partition(),
+                partition.comparedOffsets(),
+                partition.bytes(),
+                partition.unmirroredOffsets(),
+                partition.isPushed(),
+                partition.isPushed() ? partition.unpushedOffsets() : null,
+                partition.findings().isEmpty(),
                 partition.findings().stream()
                         .filter(ReplicaFinding::differs)
                         .map(VerifyReport::json)
                         .toList());
-        return map;
     }
 
-    private static Map<String, Object> json(ReplicaFinding difference) {
-        Map<String, Object> map = new LinkedHashMap<>();
-        map.put("broker", Json.known(difference.broker()));
-        map.put("offset", difference.offset());
-        map.put("reason", difference.text());
-        return map;
+    record PartitionJson(
+            String topic,
+            int partition,
+            long offsets,
+            long bytes,
+            long unmirroredOffsets,
+            @IfSet boolean pushed,
+            @IfSet Long unpushedOffsets,
+            boolean complete,
+            List<DifferenceJson> differences) {}
+
+    private static DifferenceJson json(ReplicaFinding difference) {
+        return new DifferenceJson(Json.known(difference.broker()), difference.offset(), difference.text());
     }
+
+    record DifferenceJson(Long broker, long offset, String reason) {}
 }

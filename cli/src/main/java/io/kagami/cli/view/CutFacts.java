@@ -1,16 +1,14 @@
 package io.kagami.cli.view;
 
+import io.kagami.protocol.JsonText.IfSet;
 import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.CutStatus;
 import io.kagami.protocol.status.LossText;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.StoredFailover;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.stream.Stream;
+import java.util.function.Function;
 
 /** The consistent cut before and after a failover, as facts of an {@link Answer} and in JSON. */
 public final class CutFacts {
@@ -122,43 +120,47 @@ public final class CutFacts {
         return notices.stream().anyMatch(notice -> notice.is(code));
     }
 
-    /** Adds the key {@code cut}, unless the mirror keeps none. */
-    public static void putStatus(Map<String, Object> json, CutStatus cut) {
-        if (cut != null) {
-            Map<String, Object> map = new LinkedHashMap<>();
-            map.put("proven", cut.isProven());
-            map.put("ageMs", Json.known(cut.ageMs()));
-            map.put("counted", cut.counted());
-            map.put("notes", NoticeJson.of(cut.notes()));
-            json.put("cut", map);
-        }
+    public record StatusJson(boolean proven, Long ageMs, boolean counted, List<NoticeJson> notes) {}
+
+    /** The cut of a consistent failover. Only a dry run has the counts. */
+    public record ResultJson(
+            long ageMs,
+            boolean counted,
+            @IfSet Long commits,
+            @IfSet Long lostCommits,
+            @IfSet Long offsets,
+            @IfSet Long bytes,
+            @IfSet Long plainRecords) {}
+
+    /** Null if the mirror keeps no cut. */
+    public static StatusJson json(CutStatus cut) {
+        return cut == null
+                ? null
+                : new StatusJson(cut.isProven(), Json.known(cut.ageMs()), cut.counted(), NoticeJson.of(cut.notes()));
     }
 
     /**
-     * Adds the key {@code cut} for a consistent failover or its dry run, or {@code cutMissed}.
+     * Null unless a consistent failover or its dry run has reached a cut.
      *
      * @param notices those of the response and of its topics
      */
-    public static void putResult(Map<String, Object> json, List<Notice> notices) {
+    public static ResultJson resultJson(List<Notice> notices) {
         List<Notice> forecasts = notices.stream()
                 .filter(notice -> notice.is(StatusCode.CUT_FORECAST))
                 .toList();
-        Optional<Notice> aged = notices.stream()
+        Function<String, Long> total = name ->
+                !forecasts.isEmpty() && forecasts.getFirst().values().containsKey(name) ? sum(forecasts, name) : null;
+        return notices.stream()
                 .filter(notice -> notice.is(StatusCode.CUT_REACHED) || notice.is(StatusCode.CUT_FORECAST))
-                .findFirst();
-        aged.ifPresent(notice -> {
-            Map<String, Object> map = new LinkedHashMap<>();
-            map.put("ageMs", number(notice, "ageMs"));
-            map.put("counted", has(notices, StatusCode.CUT_COUNTED));
-            if (!forecasts.isEmpty()) {
-                Stream.of("commits", "lostCommits", "offsets", "bytes", "plainRecords")
-                        .filter(forecasts.get(0).values()::containsKey)
-                        .forEach(name -> map.put(name, sum(forecasts, name)));
-            }
-            json.put("cut", map);
-        });
-        if (has(notices, StatusCode.CUT_MISSED)) {
-            json.put("cutMissed", true);
-        }
+                .findFirst()
+                .map(notice -> new ResultJson(
+                        number(notice, "ageMs"),
+                        has(notices, StatusCode.CUT_COUNTED),
+                        total.apply("commits"),
+                        total.apply("lostCommits"),
+                        total.apply("offsets"),
+                        total.apply("bytes"),
+                        total.apply("plainRecords")))
+                .orElse(null);
     }
 }

@@ -1,13 +1,12 @@
 package io.kagami.cli.view;
 
+import io.kagami.protocol.JsonText.Inline;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.CommandContext;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Stream;
 
 /** Prints the findings of a plan, a check or a verification. */
@@ -45,19 +44,23 @@ public final class FindingLines {
                                 Stream.ofNullable(finding.notice()).toList()));
     }
 
-    public static List<Map<String, Object>> json(List<MirrorFinding> findings) {
+    public static List<FindingJson> json(List<MirrorFinding> findings) {
         return findings.stream().map(FindingLines::json).toList();
     }
 
-    private static Map<String, Object> json(MirrorFinding finding) {
-        Map<String, Object> map = new LinkedHashMap<>();
-        map.put("severity", finding.severity().name());
-        map.put("kind", finding.kind());
-        map.put("topic", finding.topic());
-        map.put("text", finding.text());
-        if (finding.notice() != null) {
-            map.putAll(NoticeJson.of(finding.notice()));
-        }
-        return map;
+    private static FindingJson json(MirrorFinding finding) {
+        return new FindingJson(
+                finding.severity().name(),
+                finding.kind(),
+                finding.topic(),
+                finding.text(),
+                NoticeJson.of(finding.notice()));
     }
+
+    public record FindingJson(
+            String severity,
+            String kind,
+            String topic,
+            String text,
+            @Inline NoticeJson notice) {}
 }

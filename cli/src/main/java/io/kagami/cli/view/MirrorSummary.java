@@ -106,12 +106,15 @@ public final class MirrorSummary {
         return table;
     }
 
-    public void addTo(Map<String, Object> json) {
-        json.put("state", state());
-        json.put("topicsByState", topicsByState());
-        json.put("worstLag", Json.known(worstLag().exact()));
-        json.put("worstLagMs", Json.known(longestMillis().exact()));
+    public SummaryJson json() {
+        return new SummaryJson(
+                state(),
+                topicsByState(),
+                Json.known(worstLag().exact()),
+                Json.known(longestMillis().exact()));
     }
+
+    public record SummaryJson(String state, Map<String, Long> topicsByState, Long worstLag, Long worstLagMs) {}
 
     /** The totals, and as many topics as fit in about this many rows. */
     public List<String> lines(Screen screen, int rows) {

@@ -1,35 +1,23 @@
 package io.kagami.cli.view;
 
-import io.kagami.protocol.status.MirrorHealth;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.Remedy;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The codes and values of a status in {@code --json} output. */
-public final class NoticeJson {
-    private NoticeJson() {}
-
-    public static Map<String, Object> of(Notice notice) {
-        Map<String, Object> map = new LinkedHashMap<>();
-        map.put("code", notice.code());
-        map.put("values", notice.rawValues());
-        map.put("remedy", notice.remedy().map(Remedy::name).orElse(null));
-        return map;
+/** A notice in {@code --json} output. */
+public record NoticeJson(String code, Map<String, String> values, String remedy) {
+    /** Null for null. */
+    public static NoticeJson of(Notice notice) {
+        return notice == null
+                ? null
+                : new NoticeJson(
+                        notice.code(),
+                        notice.rawValues(),
+                        notice.remedy().map(Remedy::name).orElse(null));
     }
 
-    public static List<Map<String, Object>> of(List<Notice> notices) {
+    public static List<NoticeJson> of(List<Notice> notices) {
         return notices.stream().map(NoticeJson::of).toList();
-    }
-
-    /** @param health null if the broker sends no codes */
-    public static void putHealth(Map<String, Object> mirror, MirrorHealth health) {
-        if (health != null) {
-            mirror.put("sourceState", of(health.source()));
-            mirror.put("notes", of(health.notes()));
-            CutFacts.putStatus(mirror, health.cut());
-            ChoiceFacts.put(mirror, health.failover());
-        }
     }
 }

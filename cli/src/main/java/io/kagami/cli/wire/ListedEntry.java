@@ -1,5 +1,6 @@
 package io.kagami.cli.wire;
 
+import io.kagami.protocol.JsonText;
 import io.kagami.protocol.MirrorMessages.LedgerEntryState;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.ledger.LedgerJson;
@@ -34,7 +35,8 @@ public final class ListedEntry {
     public void setKept(KeptId id) {
         json = new LinkedHashMap<>(json);
         json.put(
-                "salvaged", LedgerJson.salvaged(Salvaged.of(id, value.salvaged().bytes())));
+                "salvaged",
+                JsonText.read(JsonText.write(Salvaged.of(id, value.salvaged().bytes()))));
         value = LedgerJson.entry(json);
     }
 

@@ -72,7 +72,7 @@ class SavedTailsTest {
         tails.add(entry("TAIL_BACKUP", "t", 0, A + "2-3"), 1, 2);
         tails.add(entry("FAILBACK_CUT", "t", 0, A + "3-4"), 1, 2);
         tails.add(entry("TARGET_SALVAGED", "t", 0, A + "4-5"), 1, 2);
-        assertThat(tails.json()).extracting(row -> row.get("path")).containsExactly(A + "4-5");
+        assertThat(tails.json()).extracting(SavedTails.TailJson::path).containsExactly(A + "4-5");
     }
 
     @Test

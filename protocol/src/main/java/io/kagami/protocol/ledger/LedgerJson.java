@@ -1,14 +1,14 @@
 package io.kagami.protocol.ledger;
 
 import io.kagami.protocol.JsonText;
+import io.kagami.protocol.JsonText.IfSet;
+import io.kagami.protocol.JsonText.Inline;
 import io.kagami.protocol.ledger.Receipt.AbortedTransaction;
 import io.kagami.protocol.ledger.Receipt.GroupReceipt;
 import io.kagami.protocol.ledger.Receipt.PartitionReceipt;
 import io.kagami.protocol.status.Consequence;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
@@ -16,12 +16,35 @@ import org.apache.kafka.common.Uuid;
 /**
  * The values of {@code __mirror_ledger}: one JSON object of version 1, whose {@code "type"} is entry or receipt. A broker reads only what it knows in full. A
  * client also gets the records of other releases, so for it a missing number is -1 and an unknown name is null.
+ *
+ * <p>The components of {@link Receipt} and {@link Salvaged} are the stored keys. The readers below spell them out, because they say what each release may lack.
  */
 public final class LedgerJson {
     private static final long VERSION = 1;
 
     public static final String ENTRY = "entry";
     public static final String RECEIPT = "receipt";
+
+    private record Stored(long version, String type, @Inline Record content) {}
+
+    /** An entry's ID is a hash of its text, so the order of the keys must not change. */
+    private record StoredEntry(
+            long timeMs,
+            String mirror,
+            String topic,
+            Uuid topicId,
+            int partition,
+            String kind,
+            long firstOffset,
+            long lastOffset,
+            long mark,
+            long bytes,
+            String action,
+            Salvaged salvaged,
+            @IfSet String object,
+            @IfSet List<StoredGroup> groups) {}
+
+    private record StoredGroup(String group, long offset) {}
 
     private LedgerJson() {}
 
@@ -31,169 +54,30 @@ public final class LedgerJson {
 
     /** @param kind also that of an incident of the cluster, which no {@link LedgerEntry.Kind} names */
     public static String write(LedgerEntry entry, String kind) {
-        Map<String, Object> map = head(ENTRY);
-        map.put("timeMs", entry.timeMs());
-        map.put("mirror", entry.mirror());
-        map.put("topic", entry.topic());
-        map.put("topicId", entry.topicId());
-        map.put("partition", entry.partition());
-        map.put("kind", kind);
-        map.put("firstOffset", entry.firstOffset());
-        map.put("lastOffset", entry.lastOffset());
-        map.put("mark", entry.mark());
-        map.put("bytes", entry.bytes());
-        map.put("action", entry.action());
-        map.put("salvaged", entry.salvaged() == null ? null : salvaged(entry.salvaged()));
-        if (entry.object() != null) {
-            map.put("object", entry.object());
-        }
-        if (!entry.groups().isEmpty()) {
-            map.put(
-                    "groups",
-                    entry.groups().entrySet().stream()
-                            .map(group -> new TreeMap<>(Map.of("group", group.getKey(), "offset", group.getValue())))
-                            .toList());
-        }
-        return JsonText.write(map);
-    }
-
-    public static Map<String, Object> salvaged(Salvaged salvaged) {
-        Map<String, Object> map = new LinkedHashMap<>();
-        map.put("broker", (long) salvaged.broker());
-        map.put("path", salvaged.path());
-        map.put("sha256", salvaged.sha256());
-        map.put("bytes", salvaged.bytes());
-        return map;
+        return JsonText.write(new Stored(
+                VERSION,
+                ENTRY,
+                new StoredEntry(
+                        entry.timeMs(),
+                        entry.mirror(),
+                        entry.topic(),
+                        entry.topicId(),
+                        entry.partition(),
+                        kind,
+                        entry.firstOffset(),
+                        entry.lastOffset(),
+                        entry.mark(),
+                        entry.bytes(),
+                        entry.action(),
+                        entry.salvaged(),
+                        entry.object(),
+                        entry.groups().entrySet().stream()
+                                .map(group -> new StoredGroup(group.getKey(), group.getValue()))
+                                .toList())));
     }
 
     public static String write(Receipt receipt) {
-        Map<String, Object> map = head(RECEIPT);
-        map.put("mirror", receipt.mirror());
-        map.put("topic", receipt.topic());
-        map.put("topicId", receipt.topicId());
-        map.put("stopId", receipt.stopId());
-        map.put("sourceClusterId", receipt.sourceClusterId());
-        map.put("stoppedAtMs", receipt.stoppedAtMs());
-        map.put("drained", receipt.drained());
-        map.put("forced", receipt.forced());
-        if (receipt.handover()) {
-            map.put("handover", true);
-        }
-        if (receipt.cut() != null) {
-            map.put(
-                    "cut",
-                    new TreeMap<>(Map.of(
-                            "ageMs",
-                            receipt.cut().ageMs(),
-                            "counted",
-                            receipt.cut().counted())));
-        }
-        if (receipt.cutMissed()) {
-            map.put("cutMissed", true);
-        }
-        map.put(
-                "partitions",
-                receipt.partitions().stream().map(LedgerJson::partition).toList());
-        map.put("groups", receipt.groups().stream().map(LedgerJson::group).toList());
-        if (receipt.groupsOmitted() > 0) {
-            map.put("groupsOmitted", receipt.groupsOmitted());
-        }
-        if (receipt.offsetsAgeMs() != null) {
-            map.put("offsetsAgeMs", receipt.offsetsAgeMs());
-        }
-        if (!receipt.maySkip().isEmpty()) {
-            map.put("maySkip", receipt.maySkip());
-        }
-        if (!receipt.differences().isEmpty()) {
-            map.put("differences", receipt.differences());
-        }
-        if (!receipt.differenceCodes().isEmpty()) {
-            map.put(
-                    "differenceCodes",
-                    receipt.differenceCodes().stream()
-                            .map(each -> new TreeMap<>(Map.of(
-                                    "code",
-                                    each.code(),
-                                    "consequence",
-                                    each.consequence().name())))
-                            .toList());
-        }
-        return JsonText.write(map);
-    }
-
-    private static Map<String, Object> partition(PartitionReceipt partition) {
-        Map<String, Object> map = new LinkedHashMap<>();
-        map.put("partition", partition.partition());
-        map.put("lastMirroredEpoch", partition.lastMirroredEpoch());
-        map.put("lastMirroredOffset", partition.lastMirroredOffset());
-        map.put("lastMirroredTimestampMs", partition.lastMirroredTimestampMs());
-        map.put("endOffset", partition.endOffset());
-        map.put("sourceEndOffset", partition.sourceEndOffset());
-        map.put("sourceEndAgeMs", partition.sourceEndAgeMs());
-        map.put("recordsBehind", partition.recordsBehind());
-        map.put("bytesBehind", partition.bytesBehind());
-        map.put("msBehind", partition.msBehind());
-        map.put("sourceSilent", partition.sourceSilent());
-        map.put("aborted", partition.aborted().stream().map(LedgerJson::aborted).toList());
-        map.put("remark", partition.remark());
-        if (!partition.leftOut().isEmpty()) {
-            map.put("leftOut", leftOut(partition.leftOut()));
-        }
-        if (partition.offsetGap() != null) {
-            map.put("offsetGap", offsetGap(partition.offsetGap()));
-        }
-        if (partition.truncated() != null) {
-            map.put(
-                    "truncated",
-                    new TreeMap<>(Map.of(
-                            "offsets",
-                            partition.truncated().offsets(),
-                            "salvaged",
-                            partition.truncated().salvaged())));
-        }
-        return map;
-    }
-
-    private static Map<String, Object> offsetGap(Receipt.Gap gap) {
-        Map<String, Object> map = new LinkedHashMap<>();
-        map.put("startOffset", gap.startOffset());
-        map.put("endOffset", gap.endOffset());
-        map.put("estimated", gap.estimated());
-        return map;
-    }
-
-    private static Map<String, Object> leftOut(LeftOut range) {
-        Map<String, Object> map = new LinkedHashMap<>();
-        map.put("startOffset", range.startOffset());
-        map.put("endOffset", range.endOffset());
-        return map;
-    }
-
-    private static Map<String, Object> aborted(AbortedTransaction transaction) {
-        Map<String, Object> map = new LinkedHashMap<>();
-        map.put("producerId", transaction.producerId());
-        map.put("producerEpoch", transaction.producerEpoch());
-        map.put("firstOffset", transaction.firstOffset());
-        return map;
-    }
-
-    private static Map<String, Object> group(GroupReceipt group) {
-        Map<String, Object> map = new LinkedHashMap<>();
-        map.put("group", group.group());
-        map.put("partition", group.partition());
-        map.put("offset", group.offset());
-        map.put("ageMs", group.ageMs());
-        if (group.difference() != null) {
-            map.put("difference", group.difference());
-        }
-        return map;
-    }
-
-    private static Map<String, Object> head(String type) {
-        Map<String, Object> map = new LinkedHashMap<>();
-        map.put("version", VERSION);
-        map.put("type", type);
-        return map;
+        return JsonText.write(new Stored(VERSION, RECEIPT, receipt));
     }
 
     /** @throws IllegalStateException when the text is no entry that this program knows */

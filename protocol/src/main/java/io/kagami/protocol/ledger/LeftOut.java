@@ -1,12 +1,14 @@
 package io.kagami.protocol.ledger;
 
+import io.kagami.protocol.JsonText;
+
 /**
  * The source offsets of one partition that were not copied because of the topic's start position.
  *
  * @param startOffset the source's log start offset when the mirror topic was created
  * @param endOffset where the copy begins; exclusive
  */
-public record LeftOut(long startOffset, long endOffset) {
+public record LeftOut(long startOffset, long endOffset) implements JsonText.Emptiable {
     public static final LeftOut NONE = new LeftOut(0, 0);
 
     /** {@link #NONE} if the range is empty. */
@@ -33,6 +35,7 @@ public record LeftOut(long startOffset, long endOffset) {
         return endOffset - startOffset;
     }
 
+    @Override
     public boolean isEmpty() {
         return offsets() == 0;
     }

@@ -1,5 +1,6 @@
 package io.kagami.protocol.ledger;
 
+import io.kagami.protocol.JsonText.IfSet;
 import io.kagami.protocol.status.Consequence;
 import java.util.List;
 import org.apache.kafka.common.Uuid;
@@ -30,14 +31,14 @@ public record Receipt(
         boolean forced,
         List<PartitionReceipt> partitions,
         List<GroupReceipt> groups,
-        List<String> differences,
-        int groupsOmitted,
-        Long offsetsAgeMs,
-        boolean handover,
-        Cut cut,
-        boolean cutMissed,
-        List<String> maySkip,
-        List<Difference> differenceCodes) {
+        @IfSet List<String> differences,
+        @IfSet int groupsOmitted,
+        @IfSet Long offsetsAgeMs,
+        @IfSet boolean handover,
+        @IfSet Cut cut,
+        @IfSet boolean cutMissed,
+        @IfSet List<String> maySkip,
+        @IfSet List<Difference> differenceCodes) {
     public Receipt {
         maySkip = maySkip == null ? List.of() : maySkip;
         differenceCodes = differenceCodes == null ? List.of() : differenceCodes;
@@ -147,9 +148,9 @@ public record Receipt(
             boolean sourceSilent,
             List<AbortedTransaction> aborted,
             String remark,
-            LeftOut leftOut,
-            Gap offsetGap,
-            Truncated truncated) {
+            @IfSet LeftOut leftOut,
+            @IfSet Gap offsetGap,
+            @IfSet Truncated truncated) {
         public PartitionReceipt(
                 int partition,
                 int lastMirroredEpoch,
@@ -225,5 +226,10 @@ public record Receipt(
      * @param ageMs time since the offset was last in sync with the source
      * @param difference null if none is known
      */
-    public record GroupReceipt(String group, int partition, long offset, long ageMs, GroupDifference difference) {}
+    public record GroupReceipt(
+            String group,
+            int partition,
+            long offset,
+            long ageMs,
+            @IfSet GroupDifference difference) {}
 }

@@ -75,6 +75,10 @@ public final class AuditLog {
         if (value instanceof List<?> list) {
             return list.stream().map(AuditLog::shortenTexts).toList();
         }
+        if (value instanceof Record) {
+            // Its text can hide a secret that its components have.
+            return value.toString();
+        }
         return value instanceof String text ? Printable.shorten(text, TEXT_CHARACTERS_MAX) : value;
     }
 

@@ -69,15 +69,7 @@ final class DeleteCommand extends BucketOptions.Delete implements BucketCommand.
         new Report(json)
                 .print(
                         out,
-                        Report.object(
-                                "cluster",
-                                prefix,
-                                "points",
-                                points.size(),
-                                "objects",
-                                deletions.requireAll(),
-                                "bytes",
-                                usage.sizes.getSum()),
+                        new DeletedJson(prefix, points.size(), deletions.requireAll(), usage.sizes.getSum()),
                         List.of("Deleted " + content + "."));
         return StorageTool.OK;
     }
@@ -150,4 +142,6 @@ final class DeleteCommand extends BucketOptions.Delete implements BucketCommand.
             throw new CommandRefused("Nothing was deleted.");
         }
     }
+
+    private record DeletedJson(String cluster, int points, long objects, long bytes) {}
 }

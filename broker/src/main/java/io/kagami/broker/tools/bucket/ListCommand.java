@@ -11,6 +11,7 @@ import io.kagami.broker.metadata.core.ClusterState;
 import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.tools.command.StorageTool;
+import io.kagami.protocol.JsonText.Inline;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.command.BucketOptions;
 import io.kagami.protocol.command.Times;
@@ -21,7 +22,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiPredicate;
@@ -46,7 +46,7 @@ final class ListCommand extends BucketOptions.Listing implements BucketCommand.S
         }
         histories.sort(Comparator.comparingLong(
                 points -> -points.get(points.size() - 1).timeMs()));
-        List<Map<String, Object>> clusters = new ArrayList<>();
+        List<ClusterJson> clusters = new ArrayList<>();
         for (List<PointKey> points : histories) {
             clusters.add(describe(session, points));
         }
@@ -55,16 +55,16 @@ final class ListCommand extends BucketOptions.Listing implements BucketCommand.S
                         ? session.config().url()
                                 + " has no point. If you expect one, check the URL, including its prefix."
                         : "To check that the points can be recovered, run kagami bucket verify with the same bucket options.");
-        new Report(json).print(out, Report.object("url", session.config().url(), "clusters", clusters), lines);
+        new Report(json).print(out, new BucketJson(session.config().url(), clusters), lines);
         return StorageTool.OK;
     }
 
-    private Map<String, Object> describe(BucketSession session, List<PointKey> points) throws BucketException {
+    private ClusterJson describe(BucketSession session, List<PointKey> points) throws BucketException {
         PointKey newest = points.get(points.size() - 1);
-        Map<String, Object> json = Report.object(
-                "cluster", newest.prefix(), "mirrors", null, "topics", null, "lacksDataOf", null, "losses", null);
+
         lines.add("Cluster " + Printable.of(newest.prefix()));
-        Set<PointKey> suspects = inspect(session, points, json);
+        Inspection inspection = inspect(session, points);
+        Set<PointKey> suspects = inspection.suspects();
         Function<PointKey, String> mark = point -> suspects.contains(point) ? SUSPECT : "";
         List<PointKey> complete = points.stream().filter(PointKey::complete).toList();
         if (all) {
@@ -86,34 +86,29 @@ final class ListCommand extends BucketOptions.Listing implements BucketCommand.S
         pins.forEach(pin -> lines.add("  Pin " + Printable.of(pin.name()) + ": "
                 + Times.format(pin.point().timeMs()) + mark.apply(pin.point())));
         lines.add("");
-        json.put(
-                "pins",
+        return new ClusterJson(
+                newest.prefix(),
+                inspection.content(),
+                inspection.losses(),
                 pins.stream()
-                        .map(pin -> Report.object(
-                                "name", pin.name(), "createdMs", pin.createdMs(), "point", Report.json(pin.point())))
-                        .toList());
-        json.put(
-                "points",
+                        .map(pin -> new PinJson(pin.name(), pin.createdMs(), Report.json(pin.point())))
+                        .toList(),
                 points.stream()
-                        .map(point -> {
-                            Map<String, Object> row = Report.json(point);
-                            row.put("suspect", suspects.contains(point));
-                            return row;
-                        })
+                        .map(point -> new ListedJson(Report.json(point), suspects.contains(point)))
                         .toList());
-        return json;
     }
 
-    /** Describes the newest readable point. Returns the later ones, and those that may need an object whose loss it records. */
-    private Set<PointKey> inspect(BucketSession session, List<PointKey> points, Map<String, Object> json)
-            throws BucketException {
+    /** Describes the newest readable point. The suspects are the later ones, and those that may need an object whose loss it records. */
+    private Inspection inspect(BucketSession session, List<PointKey> points) throws BucketException {
+        ContentJson content = new ContentJson(null, null);
+        LossesJson losses = new LossesJson(null, null);
         Set<PointKey> suspects = new HashSet<>();
         for (int i = points.size() - 1; i >= Math.max(0, points.size() - POINTS_READ_MAX); i--) {
             try {
                 Point point = session.points().read(points.get(i));
                 ClusterState image = PointState.withoutSecrets(point);
-                addContent(image, json);
-                addLosses(session, point, image, json);
+                content = addContent(image);
+                losses = addLosses(session, point, image);
                 image.bucket().loss().ifPresent(loss -> {
                     lines.add(
                             "  Lost objects, such as " + Printable.of(loss.key().path()));
@@ -133,37 +128,33 @@ final class ListCommand extends BucketOptions.Listing implements BucketCommand.S
                 suspects.add(points.get(i));
             }
         }
-        return suspects;
+        return new Inspection(suspects, content, losses);
     }
 
     /** People know a cluster by its mirrors and topics. */
-    private void addContent(ClusterImage image, Map<String, Object> json) {
+    private ContentJson addContent(ClusterImage image) {
         List<String> mirrors = image.mirrors().keySet().stream().sorted().toList();
         List<String> topics = image.topics().values().stream()
                 .map(TopicImage::name)
                 .filter(name -> !OwnTopics.contains(name))
                 .sorted()
                 .toList();
-        json.putAll(Map.of("mirrors", mirrors, "topics", topics));
+
         lines.add("  Mirrors: " + (mirrors.isEmpty() ? "none" : Printable.list(mirrors, Printable::of, NAMES_SHOWN)));
         lines.add("  Topics: " + (topics.isEmpty() ? "none" : Printable.list(topics, Printable::of, NAMES_SHOWN)));
+        return new ContentJson(mirrors, topics);
     }
 
-    private void addLosses(BucketSession session, Point newest, ClusterState state, Map<String, Object> json)
-            throws BucketException {
+    private LossesJson addLosses(BucketSession session, Point newest, ClusterState state) throws BucketException {
         Optional<PointKey> lost = LostCluster.of(session.points(), state);
         lost.ifPresent(last -> lines.add("  Warning: it " + BucketSession.lacksDataOf(last)));
         List<PointLosses.Loss> losses = PointLosses.before(session, newest, state);
         losses.forEach(loss ->
                 lines.add((loss.lacking().isEmpty() ? "  Note: " : "  Warning: ") + loss.describe("The newest point")));
-        json.put("lacksDataOf", lost.map(PointKey::prefix).orElse(null));
-        json.put(
-                "losses",
+        return new LossesJson(
+                lost.map(PointKey::prefix).orElse(null),
                 losses.stream()
-                        .map(loss -> Report.object(
-                                "before", Report.json(loss.before()),
-                                "after", Report.json(loss.after()),
-                                "lacking", loss.names()))
+                        .map(loss -> new LossJson(Report.json(loss.before()), Report.json(loss.after()), loss.names()))
                         .toList());
     }
 
@@ -189,4 +180,25 @@ final class ListCommand extends BucketOptions.Listing implements BucketCommand.S
         long ageMs = Platform.current().wallClock().millis() - point.timeMs();
         return Times.duration(Math.abs(ageMs)) + (ageMs < 0 ? " ahead of this machine's clock" : " ago");
     }
+
+    private record Inspection(Set<PointKey> suspects, ContentJson content, LossesJson losses) {}
+
+    private record BucketJson(String url, List<ClusterJson> clusters) {}
+
+    private record ClusterJson(
+            String cluster,
+            @Inline ContentJson content,
+            @Inline LossesJson losses,
+            List<PinJson> pins,
+            List<ListedJson> points) {}
+
+    private record ContentJson(List<String> mirrors, List<String> topics) {}
+
+    private record LossesJson(String lacksDataOf, List<LossJson> losses) {}
+
+    private record LossJson(Report.PointJson before, Report.PointJson after, List<String> lacking) {}
+
+    private record PinJson(String name, long createdMs, Report.PointJson point) {}
+
+    private record ListedJson(@Inline Report.PointJson point, boolean suspect) {}
 }

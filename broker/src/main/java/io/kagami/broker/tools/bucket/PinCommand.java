@@ -38,15 +38,7 @@ final class PinCommand extends BucketOptions.Pin implements BucketCommand.Subcom
         new Report(json)
                 .print(
                         out,
-                        Report.object(
-                                "name",
-                                name,
-                                "cluster",
-                                pin.owner(),
-                                "pinned",
-                                !off,
-                                "point",
-                                Report.json(pin.point())),
+                        new PinJson(name, pin.owner(), !off, Report.json(pin.point())),
                         List.of(
                                 off
                                         ? "Removed the pin " + name + " from " + point + "."
@@ -183,4 +175,6 @@ final class PinCommand extends BucketOptions.Pin implements BucketCommand.Subcom
         }
         return point.key();
     }
+
+    private record PinJson(String name, String cluster, boolean pinned, Report.PointJson point) {}
 }

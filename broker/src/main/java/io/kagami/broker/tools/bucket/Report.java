@@ -6,10 +6,8 @@ import io.kagami.protocol.command.Times;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.function.BiPredicate;
 import java.util.stream.IntStream;
 
@@ -26,21 +24,14 @@ record Report(boolean json) {
         return out;
     }
 
-    void print(PrintStream out, Map<String, Object> object, List<String> lines) {
+    void print(PrintStream out, Record object, List<String> lines) {
         (json ? List.of(JsonText.write(object)) : lines).forEach(out::println);
     }
 
-    /** @param pairs names and values in turn */
-    static Map<String, Object> object(Object... pairs) {
-        Map<String, Object> object = new LinkedHashMap<>();
-        for (int i = 0; i < pairs.length; i += 2) {
-            object.put((String) pairs[i], pairs[i + 1]);
-        }
-        return object;
-    }
+    record PointJson(String key, long timeMs, boolean complete) {}
 
-    static Map<String, Object> json(PointKey point) {
-        return object("key", point.path(), "timeMs", point.timeMs(), "complete", point.complete());
+    static PointJson json(PointKey point) {
+        return new PointJson(point.path(), point.timeMs(), point.complete());
     }
 
     /** Groups consecutive points that belong together. */

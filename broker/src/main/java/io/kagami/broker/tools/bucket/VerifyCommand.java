@@ -10,6 +10,7 @@ import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.bucket.store.ObjectStore;
 import io.kagami.broker.metadata.core.ObjectKey;
 import io.kagami.broker.tools.command.StorageTool;
+import io.kagami.protocol.JsonText.Inline;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.command.BucketOptions;
 import io.kagami.protocol.command.Times;
@@ -45,7 +46,27 @@ final class VerifyCommand extends BucketOptions.Verify implements BucketCommand.
         }
     }
 
-    private record LostObject(Map<String, Object> json, String line, boolean substituted) {}
+    private record LostObject(LostJson json, String line, boolean substituted) {}
+
+    private record VerifyJson(
+            String cluster,
+            boolean passed,
+            Report.PointJson newestRecoverable,
+            List<PinJson> pins,
+            List<LostJson> lostObjects,
+            List<StateJson> points) {}
+
+    private record PinJson(String name, State state) {}
+
+    private record LostJson(
+            String key,
+            String fault,
+            boolean substituted,
+            @Inline RangeJson range) {}
+
+    private record RangeJson(String topic, int partition, long startOffset, long endOffset) {}
+
+    private record StateJson(@Inline Report.PointJson point, State state, boolean recoverable) {}
 
     private final Map<PointKey, State> states = new LinkedHashMap<>();
     /** By name, those that keep only records. */
@@ -84,25 +105,18 @@ final class VerifyCommand extends BucketOptions.Verify implements BucketCommand.
         new Report(json)
                 .print(
                         out,
-                        Report.object(
-                                "cluster",
+                        new VerifyJson(
                                 prefix,
-                                "passed",
                                 passed,
-                                "newestRecoverable",
                                 newest.map(Report::json).orElse(null),
-                                "pins",
                                 pins.keySet().stream()
-                                        .map(name -> Report.object(
-                                                "name",
-                                                name,
-                                                "state",
-                                                pins.get(name).name()))
+                                        .map(name -> new PinJson(name, pins.get(name)))
                                         .toList(),
-                                "lostObjects",
                                 lost.values().stream().map(LostObject::json).toList(),
-                                "points",
-                                states.keySet().stream().map(this::json).toList()),
+                                states.keySet().stream()
+                                        .map(key ->
+                                                new StateJson(Report.json(key), states.get(key), isRecoverable(key)))
+                                        .toList()),
                         lines(
                                 prefix,
                                 newest,
@@ -173,7 +187,7 @@ final class VerifyCommand extends BucketOptions.Verify implements BucketCommand.
         add(
                 loss.key(),
                 new LostObject(
-                        Report.object("key", loss.key(), "fault", loss.kind().name(), "substituted", substituted),
+                        new LostJson(loss.key(), loss.kind().name(), substituted, null),
                         Printable.text(loss.getMessage()),
                         substituted));
     }
@@ -191,21 +205,11 @@ final class VerifyCommand extends BucketOptions.Verify implements BucketCommand.
         add(
                 damage.key() + damage.partition(),
                 new LostObject(
-                        Report.object(
-                                "key",
+                        new LostJson(
                                 damage.key(),
-                                "fault",
                                 damage.kind().name(),
-                                "substituted",
                                 damage.substituted(),
-                                "topic",
-                                topic,
-                                "partition",
-                                partition,
-                                "startOffset",
-                                damage.startOffset(),
-                                "endOffset",
-                                damage.endOffset()),
+                                new RangeJson(topic, partition, damage.startOffset(), damage.endOffset())),
                         Printable.of(damage.key()) + " is "
                                 + damage.kind().name().toLowerCase(Locale.ROOT) + ": " + Printable.of(topic) + "-"
                                 + partition + ", offsets " + damage.startOffset() + " to " + (damage.endOffset() - 1)
@@ -221,13 +225,6 @@ final class VerifyCommand extends BucketOptions.Verify implements BucketCommand.
 
     private boolean isRecoverable(PointKey key) {
         return key.complete() && states.get(key) != State.DAMAGED;
-    }
-
-    private Map<String, Object> json(PointKey key) {
-        Map<String, Object> json = Report.json(key);
-        json.put("state", states.get(key).name());
-        json.put("recoverable", isRecoverable(key));
-        return json;
     }
 
     private List<String> lines(String prefix, Optional<PointKey> newest, BiPredicate<PointKey, PointKey> gapless) {

@@ -2,6 +2,8 @@ package io.kagami.broker.mirror.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.protocol.JsonText;
+import io.kagami.protocol.ledger.GroupDifference;
 import io.kagami.protocol.ledger.LedgerJson;
 import io.kagami.protocol.ledger.LeftOut;
 import io.kagami.protocol.ledger.Receipt;
@@ -97,5 +99,39 @@ class LedgerJsonTest {
                         "\"truncated\":{\"offsets\":2,\"salvaged\":true}",
                         "\"differenceCodes\":[{\"code\":\"SHARE_GROUPS\",\"consequence\":\"SKIPS\"}]");
         assertThat(LedgerJson.readReceipt(written)).isEqualTo(receipt);
+    }
+
+    /** Its ID is a hash of this text. */
+    @Test
+    void anEntryKeepsItsText() {
+        String text = """
+                {'version':1,'type':'entry','timeMs':1,'mirror':'m','topic':'t','topicId':'AAAAAAAAAAAAAAAAAAAAAQ','partition':2,'kind':'DAMAGED',\
+                'firstOffset':3,'lastOffset':4,'mark':5,'bytes':6,'action':'a','salvaged':{'broker':7,'path':'p','sha256':'s','bytes':8},'object':'o',\
+                'groups':[{'group':'g','offset':9}]}""".replace('\'', '"');
+        String least = text.substring(0, text.indexOf("{\"broker")) + "null}";
+
+        assertThat(LedgerJson.write(LedgerJson.readEntry(text))).isEqualTo(text);
+        assertThat(LedgerJson.write(LedgerJson.readEntry(least))).isEqualTo(least);
+    }
+
+    @Test
+    void aReceiptKeepsItsKeys() {
+        String head = """
+                {'version':1,'type':'receipt','mirror':'m','topic':'t','topicId':'AAAAAAAAAAAAAAAAAAAAAQ','stopId':1,'sourceClusterId':null,'stoppedAtMs':2,\
+                'drained':false,'forced':false,'partitions':[{'partition':0,'lastMirroredEpoch':3,'lastMirroredOffset':4,'lastMirroredTimestampMs':5,\
+                'endOffset':6,'sourceEndOffset':7,'sourceEndAgeMs':8,'recordsBehind':9,'bytesBehind':10,'msBehind':11,'sourceSilent':false,'remark':null,""";
+        String least = "'aborted':[]}],'groups':[{'group':'g','partition':0,'offset':1,'ageMs':2}]}";
+        String most = """
+                'aborted':[{'producerId':1,'producerEpoch':2,'firstOffset':3}],'leftOut':{'startOffset':0,'endOffset':2},\
+                'offsetGap':{'startOffset':4,'endOffset':5,'estimated':false},'truncated':{'offsets':1,'salvaged':false}}],\
+                'groups':[{'group':'g','partition':0,'offset':1,'ageMs':2,'difference':'SKIPPED'}],'handover':true,'cut':{'ageMs':0,'counted':false},\
+                'cutMissed':true,'groupsOmitted':1,'offsetsAgeMs':0,'maySkip':['A'],'differences':['d'],\
+                'differenceCodes':[{'code':'A','consequence':'SKIPS'}]}""";
+
+        for (String rest : List.of(least, most)) {
+            String text = (head + rest).replace('\'', '"');
+            assertThat(JsonText.read(LedgerJson.write(LedgerJson.readReceipt(text))))
+                    .isEqualTo(JsonText.read(text));
+        }
     }
 }

@@ -1,6 +1,5 @@
 package io.kagami.cli.mirrors.action;
 
-import io.kagami.cli.view.ChoiceFacts;
 import io.kagami.cli.view.CutFacts;
 import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Json;
@@ -13,6 +12,7 @@ import io.kagami.cli.view.TopicNotes;
 import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.ForwardedTopic;
+import io.kagami.protocol.JsonText.IfSet;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.Printable;
@@ -244,46 +244,58 @@ public record MirrorResult(
                 + (everyTopic ? String.join(", ", names) : TopicNotes.names(names));
     }
 
-    public Map<String, Object> resultJson(MirrorResponse response, boolean ok) {
-        List<Map<String, Object>> results = new ArrayList<>();
-        for (TopicResult topic : response.topics()) {
-            Map<String, Object> map = new LinkedHashMap<>();
-            map.put("topic", topic.topic());
-            map.put("error", topic.errorCode() == 0 ? null : Wire.errorName(topic.errorCode()));
-            map.put("errorMessage", topic.errorCode() == 0 ? null : topic.errorMessage());
-            if (topic.errorCode() == 0 && topic.errorMessage() != null) {
-                map.put("note", topic.errorMessage());
-            }
-            if (!topic.causes().isEmpty()) {
-                map.put("causes", NoticeJson.of(topic.causes()));
-            }
-            results.add(map);
+    public record ResultJson(
+            String mirror,
+            boolean ok,
+            @IfSet boolean dryRun,
+            @IfSet boolean blocked,
+            @IfSet String operationId,
+            String error,
+            String errorMessage,
+            @IfSet CutFacts.ResultJson cut,
+            @IfSet boolean cutMissed,
+            @IfSet StoredFailover failover,
+            List<TopicJson> topics,
+            List<String> warnings,
+            @IfSet List<NoticeJson> notices) {}
+
+    record TopicJson(
+            String topic,
+            String error,
+            String errorMessage,
+            @IfSet String note,
+            @IfSet List<NoticeJson> causes) {
+        static TopicJson of(TopicResult topic) {
+            List<NoticeJson> causes = NoticeJson.of(topic.causes());
+            return topic.errorCode() == 0
+                    ? new TopicJson(topic.topic(), null, null, topic.errorMessage(), causes)
+                    : new TopicJson(
+                            topic.topic(), Wire.errorName(topic.errorCode()), topic.errorMessage(), null, causes);
         }
-        Map<String, Object> map = new LinkedHashMap<>();
-        map.put("mirror", mirror);
-        map.put("ok", ok);
-        if (dryRun) {
-            map.put("dryRun", true);
-            if (response.topics().stream().anyMatch(MirrorResult::isBlocked)) {
-                map.put("blocked", true);
-            }
-        } else if (response.operationId() != null) {
-            map.put("operationId", response.operationId());
-        }
-        map.put("error", response.errorCode() == 0 ? null : Wire.errorName(response.errorCode()));
-        map.put("errorMessage", response.errorMessage());
-        CutFacts.putResult(
-                map,
-                Stream.concat(
-                                response.notices().stream(),
-                                response.topics().stream().flatMap(topic -> topic.causes().stream()))
-                        .toList());
-        ChoiceFacts.put(map, StoredFailover.of(response.notices()));
-        map.put("topics", results);
-        map.put("warnings", response.warnings());
-        if (!response.notices().isEmpty()) {
-            map.put("notices", NoticeJson.of(response.notices()));
-        }
-        return map;
+    }
+
+    public ResultJson resultJson(MirrorResponse response, boolean ok) {
+        return resultJson(response, ok, response.warnings());
+    }
+
+    public ResultJson resultJson(MirrorResponse response, boolean ok, List<String> warnings) {
+        List<Notice> all = Stream.concat(
+                        response.notices().stream(),
+                        response.topics().stream().flatMap(topic -> topic.causes().stream()))
+                .toList();
+        return new ResultJson(
+                mirror,
+                ok,
+                dryRun,
+                dryRun && response.topics().stream().anyMatch(MirrorResult::isBlocked),
+                dryRun ? null : response.operationId(),
+                response.errorCode() == 0 ? null : Wire.errorName(response.errorCode()),
+                response.errorMessage(),
+                CutFacts.resultJson(all),
+                all.stream().anyMatch(notice -> notice.is(StatusCode.CUT_MISSED)),
+                StoredFailover.of(response.notices()),
+                response.topics().stream().map(TopicJson::of).toList(),
+                warnings,
+                NoticeJson.of(response.notices()));
     }
 }

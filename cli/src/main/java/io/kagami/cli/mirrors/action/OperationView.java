@@ -9,13 +9,13 @@ import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.Table;
 import io.kagami.cli.view.TextFit;
 import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.JsonText.IfSet;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.MirrorOperation;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -175,18 +175,25 @@ public final class OperationView {
         return table.lines();
     }
 
-    public static Map<String, Object> json(MirrorOperation operation) {
-        Map<String, Object> map = new LinkedHashMap<>();
-        map.put("operationId", operation.id());
-        map.put("kind", operation.kind().name());
-        map.put("state", operation.state().name());
-        map.put("createdAtMs", operation.createdAtMs());
-        map.put("done", operation.done());
-        map.put("total", operation.total());
-        map.put("idleMs", operation.idleMs());
-        if (operation.waitingFor() != null) {
-            map.put("waitingFor", NoticeJson.of(operation.waitingFor()));
-        }
-        return map;
+    public static OperationJson json(MirrorOperation operation) {
+        return new OperationJson(
+                operation.id(),
+                operation.kind().name(),
+                operation.state().name(),
+                operation.createdAtMs(),
+                operation.done(),
+                operation.total(),
+                operation.idleMs(),
+                NoticeJson.of(operation.waitingFor()));
     }
+
+    public record OperationJson(
+            String operationId,
+            String kind,
+            String state,
+            long createdAtMs,
+            int done,
+            int total,
+            long idleMs,
+            @IfSet NoticeJson waitingFor) {}
 }

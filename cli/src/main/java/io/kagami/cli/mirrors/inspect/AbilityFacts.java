@@ -43,17 +43,15 @@ final class AbilityFacts {
         return NAMES.getOrDefault(ability.name(), Printable.text(ability.name()));
     }
 
-    static Map<String, Object> json(List<SourceAbility> abilities) {
+    static Map<String, AbilityJson> json(List<SourceAbility> abilities) {
         if (abilities == null) {
             return null;
         }
-        Map<String, Object> map = new LinkedHashMap<>();
-        for (SourceAbility ability : abilities) {
-            Map<String, Object> entry = new LinkedHashMap<>();
-            entry.put("supported", ability.obstacle() == null);
-            entry.put("reason", ability.obstacle());
-            map.put(ability.name(), entry);
-        }
+        Map<String, AbilityJson> map = new LinkedHashMap<>();
+        abilities.forEach(
+                ability -> map.put(ability.name(), new AbilityJson(ability.obstacle() == null, ability.obstacle())));
         return map;
     }
+
+    record AbilityJson(boolean supported, String reason) {}
 }

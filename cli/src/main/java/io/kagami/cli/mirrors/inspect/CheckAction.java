@@ -6,7 +6,6 @@ import io.kagami.cli.mirrors.action.MirrorAction;
 import io.kagami.cli.mirrors.report.MirrorRows;
 import io.kagami.cli.option.TopicOptions;
 import io.kagami.cli.view.Answer;
-import io.kagami.cli.view.ChoiceFacts;
 import io.kagami.cli.view.CutFacts;
 import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.FindingLines;
@@ -16,6 +15,7 @@ import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.JsonText.IfSet;
 import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
@@ -24,6 +24,7 @@ import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.client.HostPort;
 import io.kagami.protocol.security.LoginMethod;
 import io.kagami.protocol.security.LoginReport;
+import io.kagami.protocol.status.StoredFailover;
 import io.kagami.protocol.status.TopicSummary;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -207,20 +208,19 @@ public final class CheckAction extends MirrorAction {
         }
         List<String> lines = new ArrayList<>();
         if (json) {
-            Map<String, Object> map = new LinkedHashMap<>();
-            map.put("mirror", request.mirror());
-            map.put("ready", ready);
-            map.put("topics", checked.topics());
-            map.put("partitions", checked.partitions());
-            map.put("lagMs", Json.known(checked.lagMs()));
-            map.put("maxLagMs", maxLagMs);
-            map.put("offsetsAgeMs", checked.offsetsAgeMs() == null ? null : Json.known(checked.offsetsAgeMs()));
-            CutFacts.putStatus(map, checked.cut());
-            ChoiceFacts.put(map, checked.failover());
-            map.put("logins", LoginFacts.json(checked.logins(), tried));
-            map.put("sourceSupports", AbilityFacts.json(checked.abilities()));
-            map.put("findings", FindingLines.json(checked.findings()));
-            lines.add(Json.write(map));
+            lines.add(Json.write(new CheckJson(
+                    request.mirror(),
+                    ready,
+                    checked.topics(),
+                    checked.partitions(),
+                    Json.known(checked.lagMs()),
+                    maxLagMs,
+                    checked.offsetsAgeMs() == null ? null : Json.known(checked.offsetsAgeMs()),
+                    CutFacts.json(checked.cut()),
+                    checked.failover(),
+                    LoginFacts.json(checked.logins(), tried),
+                    AbilityFacts.json(checked.abilities()),
+                    FindingLines.json(checked.findings()))));
         } else {
             lines.add("Mirror " + request.mirror() + (ready ? " is ready" : " is NOT ready") + " for failover: "
                     + Numbers.of(checked.topics(), "topic") + ", " + Numbers.of(checked.partitions(), "partition")
@@ -250,4 +250,18 @@ public final class CheckAction extends MirrorAction {
                 .forEach(screen.out()::println);
         return passed ? ExitCode.DONE : ExitCode.FAILED;
     }
+
+    private record CheckJson(
+            String mirror,
+            boolean ready,
+            int topics,
+            int partitions,
+            Long lagMs,
+            long maxLagMs,
+            Long offsetsAgeMs,
+            @IfSet CutFacts.StatusJson cut,
+            @IfSet StoredFailover failover,
+            LoginFacts.LoginsJson logins,
+            Map<String, AbilityFacts.AbilityJson> sourceSupports,
+            List<FindingLines.FindingJson> findings) {}
 }

@@ -14,7 +14,6 @@ import io.kagami.protocol.MirrorMessages.MirrorListing;
 import io.kagami.protocol.Printable;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
@@ -51,10 +50,9 @@ public final class ListAction extends MirrorAction {
         Map<String, MirrorSummary> summaries =
                 (hasFixedLayout() && !json) || mirrors.isEmpty() ? Map.of() : summaries(wire);
         if (json) {
-            List<Map<String, Object>> rows = MirrorRows.listJson(mirrors);
-            rows.forEach(row -> Optional.ofNullable(summaries.get(String.valueOf(row.get("mirror"))))
-                    .ifPresent(summary -> summary.addTo(row)));
-            printJson(rows);
+            printJson(mirrors.stream()
+                    .map(listing -> MirrorRows.listJson(listing, summaries.get(listing.mirror())))
+                    .toList());
         } else if (mirrors.isEmpty()) {
             screen.err().println("No mirrors at " + wire.address() + ".");
         } else {

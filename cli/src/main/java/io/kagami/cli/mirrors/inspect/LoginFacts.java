@@ -4,9 +4,7 @@ import io.kagami.protocol.security.LoginReport;
 import io.kagami.protocol.security.LoginReport.Login;
 import io.kagami.protocol.security.LoginReport.State;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 
 /** Prints the logins of a check. A report is null if they were not checked. */
@@ -29,37 +27,44 @@ final class LoginFacts {
                 + (report.complete() ? "" : "; the source may have more"));
     }
 
-    static Map<String, Object> json(LoginReport report, List<ClientTrial.Outcome> tried) {
+    static LoginsJson json(LoginReport report, List<ClientTrial.Outcome> tried) {
         if (report == null) {
             return null;
         }
-        Map<String, Object> map = new LinkedHashMap<>();
-        map.put("proven", report.count(State.PROVEN));
-        map.put("unproven", report.count(State.UNPROVEN));
-        map.put("lockedOut", report.count(State.LOCKED_OUT));
-        map.put("complete", report.complete());
-        map.put(
-                "principals",
-                report.logins().stream().map(LoginFacts::principal).toList());
-        map.put("files", tried.stream().map(LoginFacts::file).toList());
-        return map;
+        return new LoginsJson(
+                report.count(State.PROVEN),
+                report.count(State.UNPROVEN),
+                report.count(State.LOCKED_OUT),
+                report.complete(),
+                report.logins().stream().map(LoginFacts::principal).toList(),
+                tried.stream().map(LoginFacts::file).toList());
     }
 
-    private static Map<String, Object> principal(Login login) {
-        Map<String, Object> map = new LinkedHashMap<>();
-        map.put("principal", login.principal());
-        map.put("state", login.state().name());
-        map.put("code", login.cause() == null ? null : login.cause().code());
-        map.put("importAgeMs", login.importAgeMs());
-        return map;
+    record LoginsJson(
+            long proven,
+            long unproven,
+            long lockedOut,
+            boolean complete,
+            List<PrincipalJson> principals,
+            List<FileJson> files) {}
+
+    private static PrincipalJson principal(Login login) {
+        return new PrincipalJson(
+                login.principal(),
+                login.state().name(),
+                login.cause() == null ? null : login.cause().code(),
+                login.importAgeMs());
     }
 
-    private static Map<String, Object> file(ClientTrial.Outcome outcome) {
-        Map<String, Object> map = new LinkedHashMap<>();
-        map.put("file", outcome.file());
-        map.put("principal", outcome.login().principal());
-        map.put("state", outcome.login().state().name());
-        map.put("listeners", outcome.listeners());
-        return map;
+    record PrincipalJson(String principal, String state, String code, Long importAgeMs) {}
+
+    private static FileJson file(ClientTrial.Outcome outcome) {
+        return new FileJson(
+                outcome.file(),
+                outcome.login().principal(),
+                outcome.login().state().name(),
+                outcome.listeners());
     }
+
+    record FileJson(String file, String principal, String state, List<String> listeners) {}
 }

@@ -26,7 +26,6 @@ import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.StatusCode;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -140,37 +139,50 @@ public final class PlanAction extends MirrorAction {
         return lines;
     }
 
-    private static Map<String, Object> json(
+    private static PlanJson json(
             String mirror,
             PlanClusterMirrorResponse plan,
             DiskForecast disk,
             List<MirrorFinding> findings,
             boolean ok) {
-        Map<String, Object> map = new LinkedHashMap<>();
-        map.put("mirror", mirror);
-        map.put("ok", ok);
-        map.put("sourceClusterId", plan.sourceClusterId());
-        map.put("sourceSupports", AbilityFacts.json(plan.abilities()));
-        map.put("startPosition", plan.startPosition());
-        map.put("bytes", Json.known(disk.bytes()));
-        map.put("bytesPerBroker", Json.known(disk.bytesPerBroker()));
-        map.put("bucketBytes", Json.known(plan.hasBucket() ? disk.bytes() : 0));
-        map.put("leastFreeBytes", Json.known(disk.leastFreeBytes()));
-        map.put("topics", plan.topics().stream().map(PlanAction::json).toList());
-        map.put("findings", FindingLines.json(findings));
-        return map;
+        return new PlanJson(
+                mirror,
+                ok,
+                plan.sourceClusterId(),
+                AbilityFacts.json(plan.abilities()),
+                plan.startPosition(),
+                Json.known(disk.bytes()),
+                Json.known(disk.bytesPerBroker()),
+                Json.known(plan.hasBucket() ? disk.bytes() : 0),
+                Json.known(disk.leastFreeBytes()),
+                plan.topics().stream().map(PlanAction::json).toList(),
+                FindingLines.json(findings));
     }
 
-    private static Map<String, Object> json(PlannedTopic topic) {
-        Map<String, Object> map = new LinkedHashMap<>();
-        map.put("topic", topic.topic());
-        map.put("action", topic.action());
-        map.put("partitions", topic.partitions());
-        map.put("bytes", Json.known(topic.bytes()));
-        map.put("localBytes", Json.known(DiskForecast.onDisk(topic)));
-        map.put("rule", topic.detail());
-        return map;
+    private record PlanJson(
+            String mirror,
+            boolean ok,
+            String sourceClusterId,
+            Map<String, AbilityFacts.AbilityJson> sourceSupports,
+            String startPosition,
+            Long bytes,
+            Long bytesPerBroker,
+            Long bucketBytes,
+            Long leastFreeBytes,
+            List<TopicJson> topics,
+            List<FindingLines.FindingJson> findings) {}
+
+    private static TopicJson json(PlannedTopic topic) {
+        return new TopicJson(
+                topic.topic(),
+                topic.action(),
+                topic.partitions(),
+                Json.known(topic.bytes()),
+                Json.known(DiskForecast.onDisk(topic)),
+                topic.detail());
     }
+
+    private record TopicJson(String topic, String action, int partitions, Long bytes, Long localBytes, String rule) {}
 
     private static String size(PlannedTopic topic) {
         return Numbers.bytes(topic.bytes())

@@ -12,6 +12,7 @@ import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.TopicNotes;
 import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.JsonText.Inline;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.PrivateApi;
@@ -96,10 +97,7 @@ public final class AcceptAction extends MirrorAction {
         boolean ok = (list.gaps().isEmpty() || !list.items().isEmpty())
                 && list.items().stream().allMatch(item -> item.obstacle() == null);
         if (json) {
-            Map<String, Object> map = list.json();
-            map.put("ok", ok);
-            map.put(dryRun ? "dryRun" : "topics", dryRun ? true : List.of());
-            printJson(map);
+            printJson(dryRun ? new DryRunJson(list.json(), ok, true) : new UnchangedJson(list.json(), ok, List.of()));
         } else {
             print(list.lines(screen));
             if (!list.items().isEmpty()) {
@@ -150,4 +148,8 @@ public final class AcceptAction extends MirrorAction {
                     .run(wire, PrivateApi.ACCEPT_MIRROR_TOPICS, request, screen.err());
         }
     }
+
+    private record DryRunJson(@Inline KeptList.KeptJson kept, boolean ok, boolean dryRun) {}
+
+    private record UnchangedJson(@Inline KeptList.KeptJson kept, boolean ok, List<String> topics) {}
 }

@@ -16,9 +16,7 @@ import io.kagami.protocol.status.KeptId;
 import io.kagami.protocol.status.KeptItem;
 import io.kagami.protocol.status.Notice;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -126,28 +124,41 @@ record KeptList(String mirror, boolean allTopics, List<KeptItem> items, List<Not
                 .toList();
     }
 
-    Map<String, Object> json() {
-        Map<String, Object> map = new LinkedHashMap<>();
-        map.put("mirror", mirror.isEmpty() ? null : mirror);
-        map.put("complete", gaps.isEmpty());
-        map.put("items", items.stream().map(KeptList::json).toList());
-        map.put("gaps", NoticeJson.of(gaps));
-        return map;
+    KeptJson json() {
+        return new KeptJson(
+                mirror.isEmpty() ? null : mirror,
+                gaps.isEmpty(),
+                items.stream().map(KeptList::json).toList(),
+                NoticeJson.of(gaps));
     }
 
-    private static Map<String, Object> json(KeptItem item) {
-        Map<String, Object> map = new LinkedHashMap<>();
-        map.put("topic", item.topic());
-        map.put("cause", item.cause().name());
-        map.put("ranges", item.ranges().stream().map(KeptId::toString).toList());
-        map.put("records", Json.known(item.records()));
-        map.put("exact", item.exact());
-        map.put("bytes", Json.known(item.bytes()));
-        map.put("expiry", item.expiry().name());
-        map.put("expiresAtMs", Json.known(item.expiresAtMs()));
-        map.put("undoable", item.undoable());
-        map.put("detail", item.detail());
-        map.put("obstacle", item.obstacle());
-        return map;
+    record KeptJson(String mirror, boolean complete, List<ItemJson> items, List<NoticeJson> gaps) {}
+
+    private static ItemJson json(KeptItem item) {
+        return new ItemJson(
+                item.topic(),
+                item.cause().name(),
+                item.ranges().stream().map(KeptId::toString).toList(),
+                Json.known(item.records()),
+                item.exact(),
+                Json.known(item.bytes()),
+                item.expiry().name(),
+                Json.known(item.expiresAtMs()),
+                item.undoable(),
+                item.detail(),
+                item.obstacle());
     }
+
+    record ItemJson(
+            String topic,
+            String cause,
+            List<String> ranges,
+            Long records,
+            boolean exact,
+            Long bytes,
+            String expiry,
+            Long expiresAtMs,
+            boolean undoable,
+            String detail,
+            String obstacle) {}
 }

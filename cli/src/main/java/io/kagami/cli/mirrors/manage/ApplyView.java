@@ -6,9 +6,7 @@ import io.kagami.protocol.MirrorMessages.ConfigDiff;
 import io.kagami.protocol.MirrorMessages.MirrorDiff;
 import io.kagami.protocol.Printable;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 
 /** The diff that {@code kagami mirrors apply} prints. */
 record ApplyView(ApplyClusterMirrorsResponse response, boolean dryRun) {
@@ -26,12 +24,11 @@ record ApplyView(ApplyClusterMirrorsResponse response, boolean dryRun) {
         List<String> lines = new ArrayList<>();
         for (MirrorDiff diff : response.mirrors()) {
             String would = dryRun ? "would be " : "";
-            String outcome =
-                    switch (action(diff)) {
-                        case CREATE -> would + "created";
-                        case UPDATE -> would + "updated";
-                        case NONE -> "unchanged";
-                    };
+            String outcome = switch (action(diff)) {
+                case CREATE -> would + "created";
+                case UPDATE -> would + "updated";
+                case NONE -> "unchanged";
+            };
             lines.add("Mirror " + diff.mirror() + ": " + outcome);
             diff.changes().forEach(change -> lines.add("  " + line(change)));
         }
@@ -52,38 +49,30 @@ record ApplyView(ApplyClusterMirrorsResponse response, boolean dryRun) {
         };
     }
 
-    Map<String, Object> json(List<String> problems) {
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("dryRun", dryRun);
-        json.put("error", error(response.errorCode()));
-        json.put("message", response.errorMessage());
-        json.put("problems", problems);
-        json.put(
-                "mirrors",
-                response.mirrors().stream().map(ApplyView::mirrorJson).toList());
-        json.put("unlisted", response.unlisted());
-        return json;
+    ApplyJson json(List<String> problems) {
+        return new ApplyJson(
+                dryRun,
+                error(response.errorCode()),
+                response.errorMessage(),
+                problems,
+                response.mirrors().stream().map(ApplyView::mirrorJson).toList(),
+                response.unlisted());
     }
 
-    private static Map<String, Object> mirrorJson(MirrorDiff diff) {
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("mirror", diff.mirror());
-        json.put("action", action(diff).name());
-        json.put("error", error(diff.errorCode()));
-        json.put("changes", diff.changes().stream().map(ApplyView::changeJson).toList());
-        json.put("warnings", diff.warnings());
-        return json;
+    record ApplyJson(
+            boolean dryRun,
+            String error,
+            String message,
+            List<String> problems,
+            List<MirrorJson> mirrors,
+            List<String> unlisted) {}
+
+    private static MirrorJson mirrorJson(MirrorDiff diff) {
+        return new MirrorJson(
+                diff.mirror(), action(diff).name(), error(diff.errorCode()), diff.changes(), diff.warnings());
     }
 
-    private static Map<String, Object> changeJson(ConfigDiff change) {
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("key", change.key());
-        json.put("kind", change.kind().name());
-        json.put("secret", change.secret());
-        json.put("before", change.before());
-        json.put("after", change.after());
-        return json;
-    }
+    record MirrorJson(String mirror, String action, String error, List<ConfigDiff> changes, List<String> warnings) {}
 
     private static String error(short code) {
         return code == 0 ? null : Wire.errorName(code);

@@ -9,6 +9,7 @@ import io.kagami.cli.mirrors.report.SourceReport;
 import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.JsonText.Inline;
 import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.PrivateApi;
@@ -70,9 +71,8 @@ public final class CreateAction extends MirrorAction {
             }
             SourceReport report = SourceReport.of(wire, mirror, context());
             if (json) {
-                Map<String, Object> result = output.resultJson(response, true);
-                report.addTo(result, response.warnings());
-                printJson(result);
+                printJson(new CreatedJson(
+                        output.resultJson(response, true, report.warningsAfter(response.warnings())), report.json()));
             }
             report.print(screen, json);
         }
@@ -90,4 +90,7 @@ public final class CreateAction extends MirrorAction {
                         "Topics that match topics.include start automatically. To follow them:",
                         "  " + suggest(CommandText.of("mirrors describe {mirror} --watch", mirror)));
     }
+
+    private record CreatedJson(
+            @Inline MirrorResult.ResultJson result, @Inline SourceReport.SourceJson source) {}
 }

@@ -11,9 +11,7 @@ import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.status.CommandContext;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 
 /** The forwarded topics of mirrors and who has not moved, as a table and as JSON. */
 public final class ForwardRows {
@@ -58,23 +56,33 @@ public final class ForwardRows {
                 context);
     }
 
-    List<Map<String, Object>> json() {
+    List<ForwardJson> json() {
         return rows.stream().map(Row::topic).map(ForwardRows::json).toList();
     }
 
-    private static Map<String, Object> json(ForwardedTopic topic) {
-        Map<String, Object> map = new LinkedHashMap<>();
-        map.put("topic", topic.topic());
-        map.put("state", topic.shownState());
-        map.put("moved", topic.moved().orElse(null));
-        map.put("forwardedRecords", Json.known(count(topic, topic.forwardedRecords())));
-        map.put("directRecords", Json.known(count(topic, topic.directRecords())));
-        map.put("directProducers", seen(topic.directProducers(), topic.writersKnown()));
-        map.put("transactionalProducers", seen(topic.transactionalProducers(), topic.writersKnown()));
-        map.put("sourceGroups", seen(topic.sourceGroups(), topic.groupsKnown()));
-        map.put("notes", NoticeJson.of(topic.notes()));
-        return map;
+    private static ForwardJson json(ForwardedTopic topic) {
+        return new ForwardJson(
+                topic.topic(),
+                topic.shownState(),
+                topic.moved().orElse(null),
+                Json.known(count(topic, topic.forwardedRecords())),
+                Json.known(count(topic, topic.directRecords())),
+                seen(topic.directProducers(), topic.writersKnown()),
+                seen(topic.transactionalProducers(), topic.writersKnown()),
+                seen(topic.sourceGroups(), topic.groupsKnown()),
+                NoticeJson.of(topic.notes()));
     }
+
+    record ForwardJson(
+            String topic,
+            String state,
+            Boolean moved,
+            Long forwardedRecords,
+            Long directRecords,
+            List<?> directProducers,
+            List<?> transactionalProducers,
+            List<?> sourceGroups,
+            List<NoticeJson> notes) {}
 
     private static long count(ForwardedTopic topic, long records) {
         return topic.writersKnown() ? records : -1;

@@ -1,10 +1,13 @@
 package io.kagami.cli.mirrors.report;
 
+import io.kagami.cli.view.HealthJson;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.MirrorSummary;
 import io.kagami.cli.view.NoticeJson;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Table;
+import io.kagami.protocol.JsonText.IfSet;
+import io.kagami.protocol.JsonText.Inline;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorLeftOut;
 import io.kagami.protocol.MirrorMessages.MirrorListing;
@@ -99,8 +102,9 @@ public final class MirrorRows {
                         .forEach(p -> rows.add(new Row(mirror.mirror(), topic.topic(), p, mirror.retryAttemptsMax())));
             }
         }
-        rows.sort(Comparator.comparing(Row::mirror).thenComparing(Row::topic).thenComparing(row -> row.partition()
-                .partition()));
+        rows.sort(Comparator.comparing(Row::mirror)
+                .thenComparing(Row::topic)
+                .thenComparing(row -> row.partition().partition()));
         return rows;
     }
 
@@ -166,102 +170,133 @@ public final class MirrorRows {
                 Stream.concat(Stream.ofNullable(p.error()), p.notes().stream()).toList());
     }
 
-    public static List<Map<String, Object>> listJson(List<MirrorListing> mirrors) {
-        List<Map<String, Object>> list = new ArrayList<>();
-        for (MirrorListing mirror : mirrors) {
-            Map<String, Object> map = new LinkedHashMap<>();
-            map.put("mirror", mirror.mirror());
-            map.put("topics", mirror.topics());
-            map.put("sourceClusterId", mirror.sourceClusterId());
-            map.put("sourceBootstrapServer", mirror.sourceBootstrapServers());
-            if (mirror.sourceStatus() != null) {
-                map.put("sourceStatus", mirror.sourceStatus());
-                NoticeJson.putHealth(map, mirror.health());
-            }
-            list.add(map);
+    public record ListingJson(
+            String mirror,
+            int topics,
+            String sourceClusterId,
+            String sourceBootstrapServer,
+            @IfSet String sourceStatus,
+            @Inline HealthJson health,
+            @Inline MirrorSummary.SummaryJson summary) {}
+
+    public record MirrorJson(
+            String mirror,
+            String sourceClusterId,
+            String sourceBootstrapServer,
+            String sourceStatus,
+            @Inline HealthJson health,
+            List<PartitionJson> partitions,
+            List<PushRows.PushJson> pushes,
+            List<ForwardRows.ForwardJson> forwards,
+            List<SyncJson> syncs,
+            Map<String, Long> losses) {}
+
+    record SyncNotesJson(List<NoticeJson> info, List<NoticeJson> differences, List<NoticeJson> warnings) {
+        static SyncNotesJson of(SyncNotes notes) {
+            return notes == null
+                    ? null
+                    : new SyncNotesJson(
+                            NoticeJson.of(notes.info()),
+                            NoticeJson.of(notes.differences()),
+                            NoticeJson.of(notes.warnings()));
         }
-        return list;
     }
 
-    public static List<Map<String, Object>> describeJson(List<MirrorDescription> mirrors, List<Row> rows) {
-        List<Map<String, Object>> list = new ArrayList<>();
-        for (MirrorDescription mirror : mirrors) {
-            Map<String, Object> map = new LinkedHashMap<>();
-            map.put("mirror", mirror.mirror());
-            map.put("sourceClusterId", mirror.sourceClusterId());
-            map.put("sourceBootstrapServer", mirror.sourceBootstrapServers());
-            map.put("sourceStatus", mirror.sourceStatus());
-            NoticeJson.putHealth(map, mirror.health());
-            map.put(
-                    "partitions",
-                    rows.stream()
-                            .filter(row -> row.mirror().equals(mirror.mirror()))
-                            .map(MirrorRows::json)
-                            .toList());
-            map.put("pushes", new PushRows(List.of(mirror)).json());
-            map.put("forwards", new ForwardRows(List.of(mirror)).json());
-            map.put("syncs", mirror.syncs().stream().map(MirrorRows::json).toList());
-            Map<String, Object> losses = new LinkedHashMap<>();
-            mirror.losses().forEach(loss -> losses.put(loss.kind(), loss.entries()));
-            map.put("losses", losses);
-            list.add(map);
-        }
-        return list;
+    /** @param summary null if the mirror could not be described */
+    public static ListingJson listJson(MirrorListing mirror, MirrorSummary summary) {
+        return new ListingJson(
+                mirror.mirror(),
+                mirror.topics(),
+                mirror.sourceClusterId(),
+                mirror.sourceBootstrapServers(),
+                mirror.sourceStatus(),
+                HealthJson.of(mirror.health()),
+                summary == null ? null : summary.json());
     }
 
-    private static Map<String, Object> json(MirrorSync sync) {
-        Map<String, Object> map = new LinkedHashMap<>();
-        map.put("sync", sync.name());
-        map.put("state", sync.state());
-        map.put("errorMessage", sync.errorMessage());
-        map.put("lastSuccessAgoMs", Json.known(sync.lastSuccessAgoMs()));
-        map.put("notes", sync.notes());
-        if (sync.details() != null) {
-            map.put("info", NoticeJson.of(sync.details().info()));
-            map.put("differences", NoticeJson.of(sync.details().differences()));
-            map.put("warnings", NoticeJson.of(sync.details().warnings()));
-        }
-        return map;
+    public static List<MirrorJson> describeJson(List<MirrorDescription> mirrors, List<Row> rows) {
+        return mirrors.stream().map(mirror -> json(mirror, rows)).toList();
     }
 
-    private static Map<String, Object> json(Row row) {
+    private static MirrorJson json(MirrorDescription mirror, List<Row> rows) {
+        Map<String, Long> losses = new LinkedHashMap<>();
+        mirror.losses().forEach(loss -> losses.put(loss.kind(), loss.entries()));
+        return new MirrorJson(
+                mirror.mirror(),
+                mirror.sourceClusterId(),
+                mirror.sourceBootstrapServers(),
+                mirror.sourceStatus(),
+                HealthJson.of(mirror.health()),
+                rows.stream()
+                        .filter(row -> row.mirror().equals(mirror.mirror()))
+                        .map(MirrorRows::json)
+                        .toList(),
+                new PushRows(List.of(mirror)).json(),
+                new ForwardRows(List.of(mirror)).json(),
+                mirror.syncs().stream().map(MirrorRows::json).toList(),
+                losses);
+    }
+
+    private static SyncJson json(MirrorSync sync) {
+        return new SyncJson(
+                sync.name(),
+                sync.state(),
+                sync.errorMessage(),
+                Json.known(sync.lastSuccessAgoMs()),
+                sync.notes(),
+                SyncNotesJson.of(sync.details()));
+    }
+
+    record SyncJson(
+            String sync,
+            String state,
+            String errorMessage,
+            Long lastSuccessAgoMs,
+            List<String> notes,
+            @Inline SyncNotesJson details) {}
+
+    private static PartitionJson json(Row row) {
         MirrorPartitionDescription p = row.partition();
-        Map<String, Object> map = new LinkedHashMap<>();
-        map.put("mirror", row.mirror());
-        map.put("topic", row.topic());
-        map.put("partition", p.partition());
-        map.put("sourceOffset", Json.known(p.sourceOffset()));
-        map.put("destinationOffset", Json.known(p.destinationOffset()));
-        map.put("lag", Json.known(p.lag()));
-        map.put("state", p.state());
-        map.put("retryAttempt", p.retryAttempt());
-        map.put("errorMessage", p.errorMessage());
-        map.put("lagBytes", Json.known(p.lagBytes()));
-        map.put("lagMs", Json.known(p.lagMs()));
-        map.put("measuredAgoMs", Json.known(p.measuredAgoMs()));
-        map.put("sourceStartOffset", Json.known(p.sourceStartOffset()));
-        map.put("destinationStartOffset", Json.known(p.destinationStartOffset()));
-        map.put("mirroredBytes", Json.known(p.mirroredBytes()));
-        if (p.error() != null) {
-            map.put("error", NoticeJson.of(p.error()));
-        }
-        if (!p.notes().isEmpty()) {
-            map.put("notes", NoticeJson.of(p.notes()));
-        }
-        if (p.leftOut() != null) {
-            map.put("leftOut", json(p.leftOut()));
-        }
-        return map;
+        return new PartitionJson(
+                row.mirror(),
+                row.topic(),
+                p.partition(),
+                Json.known(p.sourceOffset()),
+                Json.known(p.destinationOffset()),
+                Json.known(p.lag()),
+                p.state(),
+                p.retryAttempt(),
+                p.errorMessage(),
+                Json.known(p.lagBytes()),
+                Json.known(p.lagMs()),
+                Json.known(p.measuredAgoMs()),
+                Json.known(p.sourceStartOffset()),
+                Json.known(p.destinationStartOffset()),
+                Json.known(p.mirroredBytes()),
+                NoticeJson.of(p.error()),
+                NoticeJson.of(p.notes()),
+                p.leftOut());
     }
 
-    private static Map<String, Object> json(MirrorLeftOut leftOut) {
-        Map<String, Object> map = new LinkedHashMap<>();
-        map.put("startPosition", leftOut.startPosition());
-        map.put("startOffset", leftOut.startOffset());
-        map.put("endOffset", leftOut.endOffset());
-        map.put("compacted", leftOut.compacted());
-        return map;
-    }
+    record PartitionJson(
+            String mirror,
+            String topic,
+            int partition,
+            Long sourceOffset,
+            Long destinationOffset,
+            Long lag,
+            String state,
+            int retryAttempt,
+            String errorMessage,
+            Long lagBytes,
+            Long lagMs,
+            Long measuredAgoMs,
+            Long sourceStartOffset,
+            Long destinationStartOffset,
+            Long mirroredBytes,
+            @IfSet NoticeJson error,
+            @IfSet List<NoticeJson> notes,
+            @IfSet MirrorLeftOut leftOut) {}
 
     private static String retry(Row row) {
         int attempt = row.partition().retryAttempt();

@@ -5,6 +5,7 @@ import io.kagami.cli.view.NoticeJson;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.PlanLines;
 import io.kagami.cli.view.Table;
+import io.kagami.protocol.JsonText.IfSet;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
@@ -14,9 +15,7 @@ import io.kagami.protocol.status.CopyState;
 import io.kagami.protocol.status.Notice;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -34,8 +33,9 @@ public final class PushRows {
 
     public PushRows(List<MirrorDescription> mirrors) {
         this.rows = mirrors.stream()
-                .flatMap(mirror -> mirror.pushes().stream().flatMap(topic -> topic.partitions().stream()
-                        .map(partition -> new Row(mirror.mirror(), topic, partition))))
+                .flatMap(mirror -> mirror.pushes().stream()
+                        .flatMap(topic -> topic.partitions().stream()
+                                .map(partition -> new Row(mirror.mirror(), topic, partition))))
                 .sorted(Comparator.comparing(Row::mirror)
                         .thenComparing(row -> row.topic().topic())
                         .thenComparingInt(row -> row.partition().partition()))
@@ -105,31 +105,42 @@ public final class PushRows {
         return remarks;
     }
 
-    List<Map<String, Object>> json() {
+    List<PushJson> json() {
         return rows.stream().map(PushRows::json).toList();
     }
 
-    private static Map<String, Object> json(Row row) {
+    private static PushJson json(Row row) {
         MirrorPartitionDescription p = row.partition();
-        Map<String, Object> map = new LinkedHashMap<>();
-        map.put("mirror", row.mirror());
-        map.put("topic", row.topic().topic());
-        map.put("partition", p.partition());
-        map.put("state", p.state());
-        map.put("topicState", row.topic().desiredState());
-        map.put("highWatermark", Json.known(p.destinationOffset()));
-        map.put("targetOffset", Json.known(p.sourceOffset()));
-        map.put("lag", Json.known(p.lag()));
-        map.put("lagBytes", Json.known(p.lagBytes()));
-        map.put("lagMs", Json.known(p.lagMs()));
-        map.put("pushedBytes", Json.known(p.mirroredBytes()));
-        map.put("errorMessage", p.errorMessage());
-        if (p.error() != null) {
-            map.put("error", NoticeJson.of(p.error()));
-        }
-        if (!p.notes().isEmpty()) {
-            map.put("notes", NoticeJson.of(p.notes()));
-        }
-        return map;
+        return new PushJson(
+                row.mirror(),
+                row.topic().topic(),
+                p.partition(),
+                p.state(),
+                row.topic().desiredState(),
+                Json.known(p.destinationOffset()),
+                Json.known(p.sourceOffset()),
+                Json.known(p.lag()),
+                Json.known(p.lagBytes()),
+                Json.known(p.lagMs()),
+                Json.known(p.mirroredBytes()),
+                p.errorMessage(),
+                NoticeJson.of(p.error()),
+                NoticeJson.of(p.notes()));
     }
+
+    record PushJson(
+            String mirror,
+            String topic,
+            int partition,
+            String state,
+            String topicState,
+            Long highWatermark,
+            Long targetOffset,
+            Long lag,
+            Long lagBytes,
+            Long lagMs,
+            Long pushedBytes,
+            String errorMessage,
+            @IfSet NoticeJson error,
+            @IfSet List<NoticeJson> notes) {}
 }

@@ -1,9 +1,10 @@
 package io.kagami.cli.mirrors.report;
 
-import io.kagami.cli.view.NoticeJson;
+import io.kagami.cli.view.HealthJson;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.JsonText.Inline;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.PatternMatch;
@@ -15,9 +16,7 @@ import io.kagami.protocol.status.MirrorHealth;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** What a mirror finds on its source right after it was created or altered: the connection, and what each pattern matches. */
@@ -75,15 +74,13 @@ public record SourceReport(String status, MirrorHealth health, List<PatternMatch
     }
 
     /** @param earlier warnings of the change itself */
-    public void addTo(Map<String, Object> json, List<String> earlier) {
-        json.put("warnings", Stream.concat(earlier.stream(), warnings.stream()).toList());
-        json.put("sourceStatus", status);
-        NoticeJson.putHealth(json, health);
-        json.put("patterns", matches.stream().map(SourceReport::json).toList());
+    public List<String> warningsAfter(List<String> earlier) {
+        return Stream.concat(earlier.stream(), warnings.stream()).toList();
     }
 
-    private static Map<String, Object> json(PatternMatch match) {
-        return new TreeMap<>(Map.of(
-                "key", match.key(), "pattern", match.pattern(), "count", match.count(), "examples", match.examples()));
+    public SourceJson json() {
+        return new SourceJson(status, HealthJson.of(health), matches);
     }
+
+    public record SourceJson(String sourceStatus, @Inline HealthJson health, List<PatternMatch> patterns) {}
 }
