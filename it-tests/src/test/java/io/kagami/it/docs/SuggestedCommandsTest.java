@@ -6,8 +6,8 @@ import io.kagami.cli.Shell;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.shell.Words;
 import io.kagami.cli.view.Screen;
-import io.kagami.cli.wire.Refused;
 import io.kagami.it.support.Checkout;
+import io.kagami.protocol.client.blocking.Refused;
 import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.Remedy;
@@ -93,9 +93,10 @@ class SuggestedCommandsTest {
                 .distinct()
                 .toList();
 
-        assertThat(commands).hasSizeGreaterThan(20).allSatisfy(command -> assertThat(serversOf(command))
-                .as(command)
-                .containsOnly(SERVER));
+        assertThat(commands)
+                .hasSizeGreaterThan(20)
+                .allSatisfy(
+                        command -> assertThat(serversOf(command)).as(command).containsOnly(SERVER));
     }
 
     @ParameterizedTest

@@ -3,7 +3,6 @@ package io.kagami.broker.mirror.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.protocol.JsonText;
-import io.kagami.protocol.ledger.GroupDifference;
 import io.kagami.protocol.ledger.LedgerJson;
 import io.kagami.protocol.ledger.LeftOut;
 import io.kagami.protocol.ledger.Receipt;

@@ -4,12 +4,12 @@ import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.connection.ConnectionOptions;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.Screen;
-import io.kagami.cli.wire.Refused;
-import io.kagami.cli.wire.Unanswered;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.Body;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.client.blocking.Unanswered;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.SuggestedCommand;
@@ -125,10 +125,11 @@ public abstract class MirrorAction implements Callable<Integer> {
         for (String name : names) {
             OptionSpec option = spec.commandLine().getParseResult().matchedOption(name);
             if (option != null && !option.typeInfo().isBoolean()) {
-                option.originalStringValues().forEach(value -> text.append(' ')
-                        .append(name)
-                        .append(value.startsWith("-") ? '=' : ' ')
-                        .append(CommandText.quoted(value)));
+                option.originalStringValues()
+                        .forEach(value -> text.append(' ')
+                                .append(name)
+                                .append(value.startsWith("-") ? '=' : ' ')
+                                .append(CommandText.quoted(value)));
             } else if (option != null && Boolean.TRUE.equals(option.getValue())) {
                 text.append(' ').append(name);
             }

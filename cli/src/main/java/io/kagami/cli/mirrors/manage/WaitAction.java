@@ -10,11 +10,11 @@ import io.kagami.cli.mirrors.action.OperationWait;
 import io.kagami.cli.mirrors.role.StopResult;
 import io.kagami.cli.view.Answer;
 import io.kagami.cli.view.Screen;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.DescribeMirrorOperationsRequest;
 import io.kagami.protocol.MirrorMessages.DescribeMirrorOperationsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.MirrorOperation;
 import java.time.Instant;
@@ -67,17 +67,16 @@ public final class WaitAction extends MirrorAction {
                                     new OperationView(screen, json, mirror, topic -> true),
                                     suggest("wait", List.of(mirror, id), ""))
                             .attach(wire);
-            Change change =
-                    switch (found.kind()) {
-                        case START -> Change.START;
-                        case STOP, DRAIN -> Change.STOP;
-                        case RESTORE -> Change.RESTORE;
-                        case PUSH -> Change.PUSH_OR_OFF;
-                        case HANDOVER -> Change.HANDOVER;
-                        case UNDO -> Change.UNDO;
-                        case ACCEPT -> Change.ACCEPT;
-                        case UNKNOWN -> Change.OTHER;
-                    };
+            Change change = switch (found.kind()) {
+                case START -> Change.START;
+                case STOP, DRAIN -> Change.STOP;
+                case RESTORE -> Change.RESTORE;
+                case PUSH -> Change.PUSH_OR_OFF;
+                case HANDOVER -> Change.HANDOVER;
+                case UNDO -> Change.UNDO;
+                case ACCEPT -> Change.ACCEPT;
+                case UNKNOWN -> Change.OTHER;
+            };
             ChangeScreen outcome = new ChangeScreen(result);
             if (isConcise() && outcome.hasTopics()) {
                 print(answer(outcome, change, found.kind())

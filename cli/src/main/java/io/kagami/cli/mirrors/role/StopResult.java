@@ -8,8 +8,8 @@ import io.kagami.cli.view.LossFacts;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.wire.Ledger;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.StatusCode;
@@ -70,9 +70,10 @@ public record StopResult(ChangeScreen change, String noun) {
         change.addChoice(answer);
         change.addRefusals(answer.findings());
         // The receipts have the details of the cut.
-        change.addWarnings(answer.findings(), notice -> Stream.of(
-                        StatusCode.CUT_REACHED, StatusCode.CUT_COUNTED, StatusCode.CUT_MISSED)
-                .noneMatch(notice::is));
+        change.addWarnings(
+                answer.findings(),
+                notice -> Stream.of(StatusCode.CUT_REACHED, StatusCode.CUT_COUNTED, StatusCode.CUT_MISSED)
+                        .noneMatch(notice::is));
         // A topic that was migrated earlier must not be taken for one that this command has stopped.
         Map<Boolean, List<TopicResult>> earlier = change.accepted().stream()
                 .collect(Collectors.partitioningBy(topic -> ChangeScreen.has(topic, StatusCode.ALREADY_STOPPED)));
