@@ -29,7 +29,7 @@ public final class FindingLines {
         if (chosen.size() > SHOWN_MAX) {
             lines.add("  and " + (chosen.size() - SHOWN_MAX) + " more; --json lists all");
         }
-        return lines;
+        return List.copyOf(lines);
     }
 
     public static String line(MirrorFinding finding) {

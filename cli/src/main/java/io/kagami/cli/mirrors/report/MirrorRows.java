@@ -104,7 +104,7 @@ public final class MirrorRows {
         }
         rows.sort(Comparator.comparing(Row::mirror)
                 .thenComparing(Row::topic)
-                .thenComparing(row -> row.partition().partition()));
+                .thenComparingInt(row -> row.partition().partition()));
         return rows;
     }
 
