@@ -17,7 +17,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
@@ -86,15 +85,14 @@ final class GrowCommand extends AdminCommand {
                 reassign(wire, plan);
                 awaitReassignments(wire);
             }
-            Map<String, Object> result = new LinkedHashMap<>();
-            result.put("dryRun", dryRun);
-            result.put("addedVoters", voters);
-            result.put("reassignedPartitions", plan.size());
+            GrowthJson result = new GrowthJson(dryRun, voters, plan.size());
             String text = dryRun ? missing : "The quorum and every partition now have at least three nodes.";
             screen.out().println(json ? Json.write(result) : text);
             return ExitCode.DONE;
         }
     }
+
+    private record GrowthJson(boolean dryRun, int addedVoters, int reassignedPartitions) {}
 
     private static DescribeQuorumResponseData.PartitionData quorum(Wire wire) {
         DescribeQuorumResponseData response = wire.callAny(QuorumCalls.describe());
