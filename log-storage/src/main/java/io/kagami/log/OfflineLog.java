@@ -1,7 +1,6 @@
 package io.kagami.log;
 
 import io.kagami.log.clean.Cleaned;
-import io.kagami.log.clean.CleaningFailed;
 import io.kagami.log.clean.Compactor;
 import io.kagami.log.clean.Pace;
 import io.kagami.log.clean.core.DirtyRange;

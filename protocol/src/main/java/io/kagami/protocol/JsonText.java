@@ -7,7 +7,11 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.StreamWriteFeature;
 import com.fasterxml.jackson.core.json.JsonWriteFeature;
+import com.fasterxml.jackson.core.util.DefaultIndenter;
+import com.fasterxml.jackson.core.util.DefaultPrettyPrinter;
+import com.fasterxml.jackson.core.util.Separators;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
@@ -38,6 +42,18 @@ public final class JsonText {
             .streamReadConstraints(
                     StreamReadConstraints.builder().maxNestingDepth(DEPTH_MAX).build())
             .build();
+
+    private static final JsonFactory READABLE = JsonFactory.builder()
+            .disable(JsonWriteFeature.WRITE_HEX_UPPER_CASE)
+            .enable(StreamWriteFeature.STRICT_DUPLICATE_DETECTION)
+            .build();
+    private static final DefaultIndenter INDENT = new DefaultIndenter("  ", "\n");
+    private static final DefaultPrettyPrinter LAYOUT = new DefaultPrettyPrinter(Separators.createDefaultInstance()
+                    .withObjectFieldValueSpacing(Separators.Spacing.AFTER)
+                    .withObjectEmptySeparator("")
+                    .withArrayEmptySeparator(""))
+            .withObjectIndenter(INDENT)
+            .withArrayIndenter(INDENT);
 
     private static final ClassValue<List<Member>> MEMBERS = new ClassValue<>() {
         @Override
@@ -88,14 +104,23 @@ public final class JsonText {
 
     /** Returns printable ASCII. Map order is kept, and values of other types are written as strings. */
     public static String write(Object value) {
+        // DEL is the only control character that Jackson does not escape.
+        return write(value, FACTORY, null).replace("\177", "\\u007f");
+    }
+
+    /** As {@link #write}, for people: it has a line for each key, and keeps letters beyond ASCII. */
+    public static String indented(Object value) {
+        return write(value, READABLE, LAYOUT.createInstance());
+    }
+
+    private static String write(Object value, JsonFactory factory, DefaultPrettyPrinter layout) {
         StringWriter text = new StringWriter();
-        try (JsonGenerator out = FACTORY.createGenerator(text)) {
-            writeValue(out, value);
+        try (JsonGenerator out = factory.createGenerator(text)) {
+            writeValue(out.setPrettyPrinter(layout), value);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        // DEL is the only control character that Jackson does not escape.
-        return text.toString().replace("\177", "\\u007f");
+        return text.toString();
     }
 
     /** @throws IllegalArgumentException with the position, if the text is not exactly one JSON value */
@@ -107,8 +132,7 @@ public final class JsonText {
         }
     }
 
-    /** For callers that need another layout. */
-    public static void writeValue(JsonGenerator out, Object value) throws IOException {
+    private static void writeValue(JsonGenerator out, Object value) throws IOException {
         if (value instanceof Map<?, ?> map) {
             out.writeStartObject();
             for (Map.Entry<?, ?> entry : map.entrySet()) {

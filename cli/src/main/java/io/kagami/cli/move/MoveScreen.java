@@ -21,6 +21,7 @@ import io.kagami.protocol.move.MoveView;
 import io.kagami.protocol.move.MoveView.Event;
 import io.kagami.protocol.move.MoveView.Question;
 import io.kagami.protocol.move.Outcome;
+import io.kagami.protocol.move.OutcomeJson;
 import io.kagami.protocol.move.PlanSummary;
 import io.kagami.protocol.move.Users;
 import io.kagami.protocol.platform.Platform;
@@ -388,7 +389,7 @@ final class MoveScreen implements MoveView {
                         .lines(0));
         }
         if (json && !aborted) {
-            result.out().println(Json.write(outcome.toJson()));
+            result.out().println(Json.write(OutcomeJson.of(outcome)));
         }
         return switch (outcome.state()) {
             case PLANNED, FINISHED, ABANDONED -> ExitCode.DONE;
@@ -508,7 +509,7 @@ final class MoveScreen implements MoveView {
     static int fail(Screen screen, boolean json, Outcome outcome) {
         screen.printError("kagami: " + outcome.errors().getFirst().text());
         if (json) {
-            screen.out().println(Json.write(outcome.toJson()));
+            screen.out().println(Json.write(OutcomeJson.of(outcome)));
         }
         return ExitCode.FAILED;
     }

@@ -13,6 +13,7 @@ import io.kagami.protocol.move.MoveView;
 import io.kagami.protocol.move.MoveView.Question;
 import io.kagami.protocol.move.Outcome;
 import io.kagami.protocol.move.Outcome.State;
+import io.kagami.protocol.move.OutcomeJson;
 import io.kagami.protocol.move.PlanSummary;
 import io.kagami.protocol.move.Route;
 import io.kagami.protocol.move.Selection;
@@ -276,8 +277,7 @@ final class MoveContext {
         if (topics.isEmpty()) {
             directory.deleteReceipt();
         } else {
-            directory.writeReceipt(outcome(new End(State.FINISHED, topics, Users.NONE, errors), null)
-                    .toJson());
+            directory.writeReceipt(OutcomeJson.of(outcome(new End(State.FINISHED, topics, Users.NONE, errors), null)));
         }
     }
 

@@ -3,6 +3,7 @@ package io.kagami.mirror.move;
 import io.kagami.log.disk.FileReason;
 import io.kagami.protocol.JsonText;
 import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.move.OutcomeJson;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
@@ -14,7 +15,6 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -136,7 +136,7 @@ final class MoveDirectory implements AutoCloseable {
         replace(STATE, state.toJson());
     }
 
-    void writeReceipt(Map<String, Object> receipt) {
+    void writeReceipt(OutcomeJson receipt) {
         replace(RECEIPT, receipt);
     }
 
@@ -145,7 +145,7 @@ final class MoveDirectory implements AutoCloseable {
         try {
             Files.deleteIfExists(draft);
             Files.createFile(draft, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-            Files.writeString(draft, JsonText.write(json) + "\n", StandardOpenOption.WRITE, StandardOpenOption.SYNC);
+            Files.writeString(draft, JsonText.indented(json) + "\n", StandardOpenOption.WRITE, StandardOpenOption.SYNC);
             Files.move(draft, path.resolve(name), StandardCopyOption.ATOMIC_MOVE);
             force(path);
         } catch (IOException e) {

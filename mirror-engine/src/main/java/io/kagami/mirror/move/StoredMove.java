@@ -8,12 +8,10 @@ import io.kagami.protocol.move.Route;
 import io.kagami.protocol.move.Selection;
 import java.nio.file.Path;
 import java.util.Collection;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
-
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.apache.kafka.common.Uuid;
@@ -166,44 +164,33 @@ final class StoredMove {
         return pendingAcls;
     }
 
-    Map<String, Object> toJson() {
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("version", VERSION);
-        json.put("source", toJson(route.source()));
-        json.put("target", toJson(route.target()));
-        json.put("include", selection.topics());
-        json.put("exclude", selection.exclude());
-        json.put("copiesAcls", copiesAcls);
-        Map<String, Object> rows = new TreeMap<>();
-        topics.forEach((name, topic) -> rows.put(
-                name,
-                new TreeMap<>(Map.of(
-                        "stage",
-                        topic.stage().name(),
-                        "bytesPerOffset",
-                        topic.bytesPerOffset(),
-                        "urgent",
-                        topic.urgent(),
-                        "lateOffsets",
-                        topic.lateOffsets(),
-                        "losses",
-                        topic.losses(),
-                        "written",
-                        new TreeMap<>(Map.of(
-                                "sourceId", topic.written().sourceId().toString(),
-                                "targetId", topic.written().targetId().toString(),
-                                "ends", topic.written().ends()))))));
-        json.put("topics", rows);
-        json.put("pendingAcls", pendingAcls.stream().map(Acl::fields).toList());
-        return json;
+    /** The content of {@code move.json}. Its keys are the components of these records, and of {@link Topic} and {@link Written}. */
+    record Json(
+            long version,
+            ClusterJson source,
+            ClusterJson target,
+            List<String> include,
+            List<String> exclude,
+            boolean copiesAcls,
+            Map<String, Topic> topics,
+            List<Map<String, String>> pendingAcls) {}
+
+    record ClusterJson(String clusterId, String servers, Path file) {
+        ClusterJson(Route.Cluster cluster) {
+            this(cluster.id(), cluster.servers(), cluster.file());
+        }
     }
 
-    private static Map<String, Object> toJson(Route.Cluster cluster) {
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("clusterId", cluster.id());
-        json.put("servers", cluster.servers());
-        json.put("file", cluster.file() == null ? null : cluster.file().toString());
-        return json;
+    Json toJson() {
+        return new Json(
+                VERSION,
+                new ClusterJson(route.source()),
+                new ClusterJson(route.target()),
+                selection.topics(),
+                selection.exclude(),
+                copiesAcls,
+                topics,
+                pendingAcls.stream().map(Acl::fields).toList());
     }
 
     /** @throws IllegalArgumentException if this release has not written the text */

@@ -34,7 +34,10 @@ class MovePlanTest {
     private static final List<String> ALL = List.of("all");
 
     enum Obstacle {
-        USED_TOPIC("TARGET_TOPIC_USED", world -> world.next.produce(world.next.create(TOPIC, 1).partitions.getFirst())),
+        USED_TOPIC(
+                "TARGET_TOPIC_USED",
+                world -> world.next.produce(
+                        world.next.create(TOPIC, 1).partitions.getFirst())),
         NO_TOPIC("NO_TOPIC", world -> world.old.delete(TOPIC)),
         OLD_TARGET("TARGET_UNSUPPORTED", world -> world.next.versionsMax.put(ApiKeys.DESCRIBE_PRODUCERS, -1)),
         UNREADABLE_TOPIC("SOURCE_DENIES", world -> world.old.unreadable.add(TOPIC)),
@@ -162,7 +165,9 @@ class MovePlanTest {
             world.create(TOPIC, 1);
             for (int calls = 0; calls < 12; calls++) {
                 world.machine.crashAt(calls, world.machine::losePower);
-                assertThat(world.start(new Selection(ALL, List.of()), MoveWorld.TIMEOUT_MS, YES).await()).isEmpty();
+                assertThat(world.start(new Selection(ALL, List.of()), MoveWorld.TIMEOUT_MS, YES)
+                                .await())
+                        .isEmpty();
             }
             world.copyAll();
         });

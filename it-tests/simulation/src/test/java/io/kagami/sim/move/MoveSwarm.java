@@ -205,9 +205,7 @@ final class MoveSwarm {
             if (outcome.receipts().stream().anyMatch(receipt -> receipt.topic().equals(application.topic))
                     && random.nextBoolean()
                     && switching.add(application)) {
-                world.simulated
-                        .scheduler()
-                        .after(random.nextInt(pick(List.of(1, 30_000))), application::switchOver);
+                world.simulated.scheduler().after(random.nextInt(pick(List.of(1, 30_000))), application::switchOver);
             }
         }
         Map.of(

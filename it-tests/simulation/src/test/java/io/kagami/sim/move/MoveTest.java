@@ -109,6 +109,18 @@ class MoveTest {
     }
 
     @Test
+    void lateRecordsAreNotCopiedIntoATopicThatAGroupHasRead() {
+        simulate(world -> {
+            moved(world);
+            world.next.groups.commit(TOPIC, TOPIC, 0, 2, -1);
+            world.old.produce(world.old.log(TOPIC, 1));
+
+            assertThat(errors(world.run(FINISH))).containsExactly("SOURCE_CHANGED");
+            assertThat(world.command.events).doesNotContain(Event.REOPENED);
+        });
+    }
+
+    @Test
     void anApplicationThatStartsWhileLateRecordsAreCopiedKeepsItsTopic() {
         simulate(world -> {
             moved(world);
@@ -117,7 +129,9 @@ class MoveTest {
             world.faults = request -> {
                 if (request instanceof IncrementalAlterConfigsRequestData alter && !alter.validateOnly()) {
                     world.faults = later -> WriteFault.NONE;
-                    world.simulated.scheduler().after(0, () -> new Application(world, TOPIC, false).writeToNewCluster(0));
+                    world.simulated
+                            .scheduler()
+                            .after(0, () -> new Application(world, TOPIC, false).writeToNewCluster(0));
                 }
                 return WriteFault.NONE;
             };
