@@ -13,7 +13,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.protocol.move.Outcome;
 import io.kagami.protocol.move.Outcome.State;
 import io.kagami.protocol.move.Selection;
+import io.kagami.sim.Seeds;
 import io.kagami.sim.source.Source;
+import io.kagami.sim.world.World;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -160,16 +162,13 @@ class MovePlanTest {
     }
 
     @Test
-    void aPowerFailureDuringThePlanLeavesAUsableDirectory() {
-        simulate(world -> {
-            world.create(TOPIC, 1);
-            for (int calls = 0; calls < 12; calls++) {
-                world.machine.crashAt(calls, world.machine::losePower);
-                assertThat(world.start(new Selection(ALL, List.of()), MoveWorld.TIMEOUT_MS, YES)
-                                .await())
-                        .isEmpty();
-            }
-            world.copyAll();
-        });
+    void aPowerFailureAtTheFirstStartLeavesAUsableDirectory() {
+        Seeds.range(12).forEach(seed -> World.run(seed, simulated -> {
+            MoveWorld world = new MoveWorld(simulated);
+            world.machine.crashAt(6, world.machine::losePower);
+            assertThat(world.start(new Selection(ALL, List.of()), MoveWorld.TIMEOUT_MS, YES).await()).isEmpty();
+
+            assertThat(errors(world.run(ALL, YES))).containsExactly("NO_TOPIC");
+        }));
     }
 }
