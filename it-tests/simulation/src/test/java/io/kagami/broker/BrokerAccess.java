@@ -7,6 +7,7 @@ import io.kagami.broker.metadata.core.ReplicationChange.IsrChange;
 import io.kagami.broker.network.check.NodeFinding;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.PartitionTable;
+import io.kagami.broker.partition.Replica;
 import io.kagami.broker.partition.core.ReplicaState;
 import io.kagami.broker.partition.shard.CoordinatorMemory;
 import io.kagami.broker.server.NodeHealth;
@@ -81,6 +82,11 @@ public final class BrokerAccess {
 
     public static LogOptions logOptions(Partition partition) {
         return ((PartitionLog) field(partition, "log")).options();
+    }
+
+    /** The receiver of the probe for a follower's append. */
+    public static Replica replicaOf(Object mirrorWrites) {
+        return (Replica) field(mirrorWrites, "partition");
     }
 
     public static Repairs repairs(Broker broker) {

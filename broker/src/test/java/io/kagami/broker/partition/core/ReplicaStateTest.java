@@ -362,4 +362,55 @@ class ReplicaStateTest {
         fetch(3, 2_000);
         assertThat(leader.watermarks()).isEqualTo(new Watermarks(2_000, 2_000));
     }
+
+    @Test
+    void aFollowerJoinsANewLeaderOnlyWithAllThatThePreviousOneMayHaveCommitted() {
+        cluster.changeIsr(1, 2);
+        ReplicaState successor = new ReplicaState(PARTITION, 2, new Watermarks(3, 3), 7, 7);
+        successor.follow(cluster.partition(), 2, nowMs);
+        cluster.fence(1);
+        successor.follow(cluster.partition(), 2, nowMs);
+        successor.appended(9, 9);
+
+        for (long offset = 3; offset <= 7; offset++) {
+            successor.onFetch(new FollowerFetch(3, cluster.epoch(3), 1, offset, 0, false), nowMs);
+
+            assertThat(successor.isrChange(cluster.state().brokers(), 0, nowMs, LAG_MAX_MS).isPresent()).as("at %d", offset).isEqualTo(offset == 7);
+        }
+    }
+
+    @Test
+    void nothingIsCommittedBelowTheMinimumIsr() {
+        cluster.changeIsr(1);
+        follow();
+        leader.appended(4, 4);
+        fetch(2, 4);
+
+        assertThat(leader.watermarks().high()).isZero();
+    }
+
+    @Test
+    void aFollowerOutsideTheProposedIsrDoesNotHoldTheHighWatermark() {
+        cluster.changeIsr(1);
+        leader.follow(cluster.partition(), 1, nowMs);
+        fetch(2, 0);
+        assertThat(isrChange().orElseThrow().members()).containsOnlyKeys(1, 2);
+        leader.appended(4, 4);
+        fetch(2, 3);
+
+        assertThat(leader.watermarks().high()).isEqualTo(3);
+    }
+
+    @Test
+    void aLeaderIsIsolatedOnlyIfItHasInSyncFollowersAndAllLag() {
+        fetch(2, 0);
+        assertThat(leader.isIsolated(LAG_MAX_MS, LAG_MAX_MS)).isFalse();
+        assertThat(leader.isIsolated(LAG_MAX_MS + 1, LAG_MAX_MS)).isTrue();
+        nowMs = 1;
+        fetch(3, 0);
+        assertThat(leader.isIsolated(LAG_MAX_MS + 1, LAG_MAX_MS)).isFalse();
+        cluster.changeIsr(1);
+        follow();
+        assertThat(leader.isIsolated(9 * LAG_MAX_MS, LAG_MAX_MS)).isFalse();
+    }
 }

@@ -4,6 +4,9 @@ package io.kagami.sim.runtime;
 public enum Probe {
     HIGH_WATERMARK("broker/partition/core/ReplicaState", "advance"),
     ISR_PROPOSAL("broker/partition/core/ReplicaState", "isrChange"),
+    FOLLOWER_APPEND("broker/partition/MirrorWrites", "onReplicated"),
+    /** The follower's next fetch acknowledges its log, and follows when the result completes. */
+    LEADER_RESPONSE("broker/partition/LocalPartition", "apply"),
     LOG_CHANGE("log/SegmentedLog", "publish"),
     TRUNCATION("log/SegmentedLog", "truncateTo"),
     LOG_RESTART("log/SegmentedLog", "restartAt"),

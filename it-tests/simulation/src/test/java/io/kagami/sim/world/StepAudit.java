@@ -18,9 +18,11 @@ import io.kagami.sim.runtime.Scheduler;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -37,6 +39,9 @@ final class StepAudit {
     private final List<Node> nodes;
     private final Map<PartitionId, Committed> committed = new HashMap<>();
 
+    /** The followers that are applying a response, and have appended its records. */
+    private final Set<Replica> appending = new HashSet<>();
+
     private record Committed(int leaderEpoch, long highWatermark) {}
 
     /** @param nodes a view of the cluster's nodes */
@@ -46,6 +51,8 @@ final class StepAudit {
         Hooks hooks = scheduler.hooks();
         hooks.watch(Probe.HIGH_WATERMARK, (state, none) -> checkIsr((ReplicaState) state));
         hooks.watch(Probe.ISR_PROPOSAL, (state, proposal) -> checkIsr((ReplicaState) state));
+        hooks.watch(Probe.FOLLOWER_APPEND, (writes, none) -> appending.add(BrokerAccess.replicaOf(writes)));
+        hooks.watch(Probe.LEADER_RESPONSE, (replica, applied) -> onResponse((Replica) replica, (CompletionStage<?>) applied));
         hooks.watch(Probe.LOG_CHANGE, (log, none) -> checkProducersEnd((PartitionLog) log));
         hooks.watch(Probe.TRUNCATION, (log, none) -> checkProducers((PartitionLog) log));
         hooks.watch(
@@ -78,11 +85,28 @@ final class StepAudit {
 
     /** A leader appends the next batch only after it has responded, so only the remains of a failed append may be unflushed at a response. */
     private void checkFlushed(Node node, LedShards.Shard<?, ?> shard) {
-        TopicPartition partition =
-                new TopicPartition(shard.partition().topic(), shard.partition().partition());
+        if (shard.partition().tenure() == shard.tenure()) {
+            requireFlushed(node, shard.partition());
+        }
+    }
+
+    /** A follower flushes the mirrors' own topics as their leader does. Only a new leader can make it append again meanwhile. */
+    private void onResponse(Replica follower, CompletionStage<?> applied) {
+        if (appending.remove(follower) && OwnTopics.reserved(follower.topic())) {
+            int epoch = follower.leaderEpoch();
+            long endOffset = follower.view().endOffset();
+            running().ifPresent(node -> applied.thenRun(() -> {
+                if (follower.leaderEpoch() == epoch && follower.view().endOffset() == endOffset) {
+                    requireFlushed(node, follower);
+                }
+            }));
+        }
+    }
+
+    private void requireFlushed(Node node, Partition replica) {
+        TopicPartition partition = new TopicPartition(replica.topic(), replica.partition());
         require(
-                shard.partition().tenure() != shard.tenure()
-                        || shard.partition().mode() == Partition.Mode.OFFLINE
+                replica.mode() == Partition.Mode.OFFLINE
                         || NodeFiles.of(node, partition, ".log").stream()
                                 .noneMatch(file -> PageCache.unflushed(file).hasRemaining()),
                 Invariant.FLUSHED,
