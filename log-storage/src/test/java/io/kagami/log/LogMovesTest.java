@@ -10,6 +10,7 @@ import io.kagami.log.clean.Compactor;
 import io.kagami.log.clean.Keyed;
 import io.kagami.log.clean.Pace;
 import io.kagami.log.clean.PlainRewriter;
+import io.kagami.log.segment.FileNames;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -387,5 +388,23 @@ class LogMovesTest {
                 .isInstanceOf(StorageFault.class)
                 .hasMessageContaining("offline");
         assertThat(logs.moves().growing()).isEmpty();
+    }
+
+    @Test
+    void aResumedMoveKeepsNoFileOfItsEarlierCopy() throws IOException {
+        logs.moves().begin(NAME, b);
+        byte[] all = bytes(log().view());
+        logs.close();
+        Path copy = b.resolve(directories(b).getFirst());
+        Files.write(FileNames.of(copy, 0, FileNames.LOG), batch(0, 9, 1).array());
+        Files.write(FileNames.of(copy, 900, FileNames.LOG), batch(900, 9, 1).array());
+
+        start();
+        moveWhile();
+        logs.close();
+        start();
+
+        assertThat(home()).isEqualTo(b);
+        assertThat(bytes(log().view())).isEqualTo(all);
     }
 }

@@ -571,6 +571,18 @@ class RecoverBucketTest {
     }
 
     @ParameterizedTest
+    @CsvSource({"0, 1, PREPARE_COMMIT", "2, 0, PREPARE_COMMIT", "0, 0, PREPARE_ABORT", "0, 0, COMPLETE_COMMIT"})
+    void theDecisionOfAnotherTransactionCommitsNothing(int version, int epoch, TxnPhase phase) throws IOException {
+        backup.append(backup.topic(TxnTopic.NAME), state(PRODUCER, epoch, phase, version));
+        backup.append(orders, written(0));
+        backup.point();
+
+        recover();
+
+        assertThat(offsets("orders")).isEmpty();
+    }
+
+    @ParameterizedTest
     @CsvSource({"0,0", "2,1"})
     void aDecidedTransactionIsCompleted(int version, int markerEpoch) throws IOException {
         backup.append(backup.topic(TxnTopic.NAME), state(PRODUCER, markerEpoch, TxnPhase.PREPARE_COMMIT, version));

@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
@@ -42,6 +43,7 @@ class UpkeepCommandsTest {
     private final Map<String, Long> writtenMs = new HashMap<>();
     private final AtomicLong readBytes = new AtomicLong();
     private long storeMs;
+    private Consumer<String> onList = directory -> {};
     private final MemoryStore store = new MemoryStore() {
         @Override
         public void put(String key, List<ByteBuffer> parts) throws BucketException {
@@ -58,6 +60,7 @@ class UpkeepCommandsTest {
         @Override
         public void list(String directory, String afterKey, Predicate<ObjectStore.Entry> visitor)
                 throws BucketException {
+            onList.accept(directory);
             super.list(
                     directory,
                     afterKey,
@@ -487,5 +490,39 @@ class UpkeepCommandsTest {
         other.point();
         run(0, "delete a.1 --yes");
         assertThat(store.objects.keySet()).isNotEmpty().allMatch(key -> key.startsWith("b."));
+    }
+
+    @Test
+    void aPinOfSalvagedRecordsIsNeitherMadeByHandNorRemovedWithoutConsent() throws IOException {
+        history.run(3, true);
+        String name = Points.keptPinName("salvage");
+        Points points = new Points(store);
+        run(2, "pin " + name);
+        run(2, "pin latest");
+        points.pinHeads(name, BucketState.inheriting(new BucketState.Target("", "a.1", 0, List.of()), Map.of(), 1_000), Map.of(StoredHistory.PARTITION, history.head));
+
+        run(1, "pin " + name + " --off");
+        assertThat(points.pinsNamed(name)).hasSize(2);
+
+        run(0, "pin " + name + " --off --accept-loss");
+        assertThat(points.pinsNamed(name)).isEmpty();
+    }
+
+    @Test
+    void aPointThatArrivesDuringTheChecksEndsADeletion() throws IOException {
+        String late = history.run(3, true).path();
+        byte[] point = store.objects.remove(late);
+        Set<String> before = Set.copyOf(store.objects.keySet());
+        storeMs = 200_000;
+        run(2, "delete a.1 --yes --cluster a.1");
+        onList = directory -> {
+            if (directory.equals("a.1/")) {
+                store.objects.put(late, point);
+            }
+        };
+
+        run(1, "delete a.1 --yes");
+
+        assertThat(store.objects.keySet()).contains(late).containsAll(before);
     }
 }
