@@ -10,6 +10,7 @@ import io.kagami.broker.metadata.core.ReplicationChange;
 import io.kagami.broker.metadata.core.TestCluster;
 import io.kagami.broker.metadata.core.TopicRecord;
 import io.kagami.broker.partition.core.FollowerFetch;
+import io.kagami.broker.partition.core.FullDisks;
 import io.kagami.log.FileLogDirectory;
 import io.kagami.log.LogDirectories;
 import io.kagami.log.LogDirectory;
@@ -133,6 +134,10 @@ topic,
     void leaveFree(long bytes) {
         freeBytes.set(bytes);
         space.refresh();
+    }
+
+    void fillDiskOfNode2() {
+        table.fullDisks(new FullDisks(List.of(new FullDisks.Disk(2, "data", false, false, Optional.empty()))));
     }
 
     public void failDisk() {

@@ -126,7 +126,7 @@ class RefusedWritesTest {
     void aLeaderWaitsForAFullFollowerThatItsMinimumIsrNeeds(String minIsr, Errors error) {
         LocalPartition partition = host(null, 1, 2);
         replica.configure("min.insync.replicas", minIsr);
-        replica.table.fullDisks(new FullDisks(List.of(new FullDisks.Disk(2, "data", false, false, Optional.empty()))));
+        replica.fillDiskOfNode2();
 
         assertThat(errorOf(partition.append(batch(0, 1, 0)))).isEqualTo(error);
     }
@@ -157,7 +157,7 @@ class RefusedWritesTest {
     @Test
     void aMirrorTopicsRecordsCanBeDeletedUntilTenMinutesAfterADiskWasFull() {
         LocalPartition partition = host("m", 1);
-        replica.table.fullDisks(new FullDisks(List.of(new FullDisks.Disk(2, "data", false, false, Optional.empty()))));
+        replica.fillDiskOfNode2();
         replica.table.fullDisks(FullDisks.NONE);
 
         replica.nowMs.set(599_999);

@@ -296,4 +296,18 @@ class VoterRepairTest {
             assertThat(damaged.node.directoryId()).isNotEqualTo(backup.node().directoryId());
         }
     }
+
+    @Test
+    void aRestartedVoterFollowsNoLeaderThatHasNotVouchedForItsStore() {
+        found();
+        damaged.crash();
+        cluster.block(damaged, leader);
+        damaged.start();
+        cluster.run(3000);
+        commit(leader);
+
+        assertThat(damaged.machine.seen).hasSizeLessThan(2);
+        cluster.reconnect();
+        awaitRepair();
+    }
 }

@@ -504,4 +504,12 @@ class ElectionsTest {
         play("isr 2 3");
         assertThat(cluster.partition().leader()).isOne();
     }
+
+    @ParameterizedTest
+    @CsvSource({"isr 2 3, 2", "isr 2, 1", "isr 1 2; isr 2 3, 1"})
+    void aLeaderResignsOnlyInFavorOfEnoughMembersOfItsIsr(String steps, int leader) {
+        play(steps);
+
+        assertThat(cluster.partition().leader()).isEqualTo(leader);
+    }
 }

@@ -2,9 +2,12 @@ package io.kagami.broker.partition.api.fetch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.broker.metadata.core.PartitionImage;
 import io.kagami.broker.partition.Replica;
+import io.kagami.broker.partition.core.BrokerReports;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -28,6 +31,10 @@ class DamagedTailTest {
             });
             Replica follower = replicas.replica(FOLLOWER);
             assertThat(follower.view().intactEndOffset()).isLessThan(2);
+            PartitionImage leaderless = PartitionImage.created(List.of(), 0);
+            assertThat(BrokerReports.LocalReplica.of(follower.id(), FOLLOWER, leaderless, follower.view(), 0, null, -1).end().offset())
+                    .as("what an election compares")
+                    .isEqualTo(follower.view().intactEndOffset());
             assertThat(follower.dropsDamagedTail(FOLLOWER, follower.leaderEpoch()))
                     .isFalse();
 
