@@ -3,7 +3,6 @@ package io.kagami.broker.bucket.download;
 import static io.kagami.broker.metadata.core.TestCluster.PARTITION;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.core.BucketHead;
 import io.kagami.broker.metadata.core.BucketRecord;
 import io.kagami.broker.metadata.core.BucketState;
@@ -19,7 +18,6 @@ import io.kagami.log.FileLogDirectory;
 import io.kagami.log.LogDirectory;
 import io.kagami.log.LogName;
 import io.kagami.log.PartitionLog;
-import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
@@ -41,13 +39,12 @@ class OffloadEndTest {
         ChunkList chunks = new ChunkList(List.of(), List.of(new ChunkRef(new ObjectRef(new ObjectKey("p", round, 1), 1, 1), 0, 9, 0)));
         BucketHead head = new BucketHead(0, 1, 0, 9, chunks, Optional.empty(), 0, BucketHead.Facts.NONE, offloadedEnd);
         metadata.apply(new BucketRecord.HeadsCommitted(round, List.of(new HeadUpdate(PARTITION, 0, head, round))));
-        Cluster cluster = (Cluster) Proxy.newProxyInstance(Cluster.class.getClassLoader(), new Class<?>[] {Cluster.class}, (self, image, none) -> metadata.state());
 
         try (LogDirectory logs = FileLogDirectory.open(directory, name -> HostedReplica.PLAIN, InstantSource.system())) {
             PartitionLog log = logs.create(new LogName("t", 0), new UUID(1, 1), HostedReplica.PLAIN);
             LongStream.of(0, 2, 4).forEach(offset -> log.appendMirrored(HostedReplica.batch(offset, 2, 0)));
             log.evictBelow(evictedEnd);
-            OffloadEnd end = new OffloadEnd(cluster, null, () -> List.of(new Downloadable(PARTITION, log, Runnable::run)));
+            OffloadEnd end = new OffloadEnd(metadata.asImageSource(), null, () -> List.of(new Downloadable(PARTITION, log, Runnable::run)));
 
             assertThat(end.whole(List.of(PARTITION))).isCompletedWithValue(whole ? List.of(PARTITION) : List.of());
         }

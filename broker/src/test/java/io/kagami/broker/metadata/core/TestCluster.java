@@ -2,6 +2,7 @@ package io.kagami.broker.metadata.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.core.ReplicationChange.BrokerFenced;
 import io.kagami.broker.metadata.core.ReplicationChange.BrokerRegistered;
 import io.kagami.broker.metadata.core.ReplicationChange.BrokerUnfenced;
@@ -10,6 +11,7 @@ import io.kagami.broker.metadata.core.ReplicationChange.IsrsChanged;
 import io.kagami.broker.metadata.core.TopicRecord.TopicCreated;
 import io.kagami.broker.monitoring.metrics.PartitionCounts;
 import io.kagami.broker.node.PartitionHeap;
+import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
@@ -46,6 +48,14 @@ public final class TestCluster {
 
     public ClusterState state() {
         return state;
+    }
+
+    /** For code that only reads the current image. */
+    public Cluster asImageSource() {
+        return (Cluster) Proxy.newProxyInstance(Cluster.class.getClassLoader(), new Class<?>[] {Cluster.class}, (self, method, arguments) -> {
+            assertThat(method.getName()).isEqualTo("image");
+            return state;
+        });
     }
 
     public PartitionImage partition() {

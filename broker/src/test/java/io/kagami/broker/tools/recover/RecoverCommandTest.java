@@ -11,7 +11,9 @@ import io.kagami.broker.metadata.core.ClusterRecordCodec;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.ReplicationChange.PartitionsReassigned;
 import io.kagami.broker.metadata.core.ReplicationChange.Reassignment;
+import io.kagami.broker.partition.replication.StampFile;
 import io.kagami.broker.tools.command.StorageTool;
+import io.kagami.log.disk.Checkpoint;
 import io.kagami.protocol.JsonText;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerResponse;
@@ -224,6 +226,20 @@ class RecoverCommandTest {
         return checksums;
     }
 
+    /** It may be an older copy, although the metadata calls its replicas in sync. */
+    private void assertAnUnstampedDirectoryIsIncomplete() throws IOException {
+        Path stamp = data(1).resolve(StampFile.NAME);
+        List<Path> files = List.of(stamp, Checkpoint.copyOf(stamp));
+        for (Path file : files) {
+            Files.move(file, dir.resolve(file.getFileName()));
+        }
+        assertThat(recover(1)).isEqualTo(StorageTool.OK);
+        assertThat(output.toString(StandardCharsets.UTF_8)).contains("everywhere: 0");
+        for (Path file : files) {
+            Files.move(dir.resolve(file.getFileName()), file);
+        }
+    }
+
     @Test
     void theLastNodeBecomesWritableAndOldNodesJoinOnlyWhenEmpty() throws Exception {
         start(1, 2, 3);
@@ -263,6 +279,7 @@ class RecoverCommandTest {
                 .contains("elsewhere: 0")
                 .doesNotContain("everywhere");
         assertThat(checksums(1)).isEqualTo(before);
+        assertAnUnstampedDirectoryIsIncomplete();
 
         assertThat(recover(1, "--yes")).isEqualTo(StorageTool.OK);
         Map<Path, Integer> recovered = checksums(1);

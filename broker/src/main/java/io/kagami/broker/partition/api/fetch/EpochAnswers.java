@@ -2,8 +2,6 @@ package io.kagami.broker.partition.api.fetch;
 
 import io.kagami.log.LogView;
 import io.kagami.log.LogView.EpochEnd;
-import java.util.Optional;
-import java.util.OptionalLong;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
@@ -28,13 +26,7 @@ final class EpochAnswers {
         if (requested >= last) {
             return new EpochEnd(last, view.endOffset());
         }
-        Optional<EpochEnd> known = view.endOfEpoch(requested);
-        if (known.isPresent()) {
-            return known.get();
-        }
-        // below the whole history: such an epoch ended where the history begins
-        OptionalLong begin = view.startOfEpoch(view.epochAt(view.startOffset()));
-        return new EpochEnd(requested, begin.orElse(view.startOffset()));
+        return view.endOfEpoch(requested).orElseThrow();
     }
 
     /** Whether the client's idea of the leader epoch fits; -1 means that it has none. */
