@@ -19,9 +19,9 @@ import io.kagami.cli.storage.StorageScrubCommand;
 import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.ExitHint;
 import io.kagami.cli.view.Screen;
-import io.kagami.cli.wire.Refused;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.Transports;
+import io.kagami.protocol.client.blocking.Refused;
 import io.kagami.protocol.command.ServerOptions;
 import io.kagami.protocol.config.InvalidConfig;
 import java.util.List;
@@ -76,7 +76,7 @@ public final class Shell implements Callable<Integer> {
                 .addSubcommand(new ServerOptions())
                 .addSubcommand(MirrorsCommand.commandLine(screen, clusters, List.of(arguments)));
         if (!hasChosenCommand(line, arguments)) {
-            line.addSubcommand(new MoveCommand(screen, clusters));
+            line.addSubcommand(new MoveCommand(screen));
         }
         if (!hasChosenCommand(line, arguments)) {
             AdminCommands.commandLines(screen, clusters, List.of(arguments)).forEach(line::addSubcommand);

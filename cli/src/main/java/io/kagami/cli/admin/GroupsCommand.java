@@ -6,13 +6,13 @@ import io.kagami.cli.view.Json;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.Table;
-import io.kagami.cli.wire.Groups;
-import io.kagami.cli.wire.Groups.Described;
-import io.kagami.cli.wire.Groups.Listed;
-import io.kagami.cli.wire.Offsets;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.client.blocking.Groups;
+import io.kagami.protocol.client.blocking.Groups.Described;
+import io.kagami.protocol.client.blocking.Groups.Listed;
+import io.kagami.protocol.client.blocking.Offsets;
+import io.kagami.protocol.client.blocking.Wire;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -224,6 +224,6 @@ abstract class GroupsCommand extends AdminCommand {
             offsets.forEach((partition, offset) -> rows.add(
                     new Row(described, partition, offset.offset(), ends.getOrDefault(partition, -1L), offset.lag())));
         });
-        return rows;
+        return List.copyOf(rows);
     }
 }

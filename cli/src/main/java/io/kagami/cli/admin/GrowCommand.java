@@ -8,11 +8,11 @@ import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
-import io.kagami.cli.wire.Refused;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.client.admin.MetadataCalls;
 import io.kagami.protocol.client.admin.QuorumCalls;
 import io.kagami.protocol.client.admin.ReassignmentCalls;
+import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.client.blocking.Wire;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -144,11 +144,12 @@ final class GrowCommand extends AdminCommand {
     private static void reassign(Wire wire, Map<TopicPartition, List<Integer>> plan) {
         AlterPartitionReassignmentsResponseData response = wire.callAny(ReassignmentCalls.begin(plan));
         wire.check(response.errorCode(), response.errorMessage(), "Cannot add replicas");
-        response.responses().forEach(topic -> topic.partitions()
-                .forEach(each -> wire.check(
-                        each.errorCode(),
-                        each.errorMessage(),
-                        "Cannot add replicas to " + topic.name() + "-" + each.partitionIndex())));
+        response.responses()
+                .forEach(topic -> topic.partitions()
+                        .forEach(each -> wire.check(
+                                each.errorCode(),
+                                each.errorMessage(),
+                                "Cannot add replicas to " + topic.name() + "-" + each.partitionIndex())));
     }
 
     /** Asks every broker, because one that has yet to apply the reassignments would report none. */

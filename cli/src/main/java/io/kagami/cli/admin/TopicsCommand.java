@@ -6,14 +6,14 @@ import io.kagami.cli.view.Json;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.Table;
-import io.kagami.cli.wire.Offsets;
-import io.kagami.cli.wire.Refused;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.ClusterMetadata.PartitionInfo;
 import io.kagami.protocol.client.ClusterMetadata.Topic;
+import io.kagami.protocol.client.blocking.Offsets;
+import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.client.blocking.Wire;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -150,10 +150,11 @@ abstract class TopicsCommand extends AdminCommand {
     static Map<TopicPartition, String[]> mirrors(Wire wire, ClusterMetadata metadata) {
         Map<TopicPartition, String[]> mirrors = new HashMap<>();
         for (MirrorDescription mirror : describeMirrors(wire, metadata)) {
-            mirror.topics().forEach(topic -> topic.partitions()
-                    .forEach(p -> mirrors.put(
-                            new TopicPartition(topic.topic(), p.partition()),
-                            new String[] {mirror.mirror(), p.state()})));
+            mirror.topics()
+                    .forEach(topic -> topic.partitions()
+                            .forEach(p -> mirrors.put(
+                                    new TopicPartition(topic.topic(), p.partition()),
+                                    new String[] {mirror.mirror(), p.state()})));
         }
         return mirrors;
     }

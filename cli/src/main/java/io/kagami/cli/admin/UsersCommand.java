@@ -6,10 +6,10 @@ import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.Table;
-import io.kagami.cli.wire.Refused;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.client.admin.SecurityCalls;
+import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.config.TextFile;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -157,9 +157,11 @@ final class UsersCommand implements Runnable {
             if (json) {
                 screen.out().println(Json.write(jsonOf(user, mechanisms)));
             }
-            existing.stream().filter(name -> !mechanisms.contains(name)).forEach(name -> screen.err()
-                    .println("Warning: the " + name
-                            + " credential keeps its password. Omit --mechanism to replace both."));
+            existing.stream()
+                    .filter(name -> !mechanisms.contains(name))
+                    .forEach(name -> screen.err()
+                            .println("Warning: the " + name
+                                    + " credential keeps its password. Omit --mechanism to replace both."));
         }
 
         private String askPassword(boolean exists) {

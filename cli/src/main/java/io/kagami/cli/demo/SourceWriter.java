@@ -1,8 +1,5 @@
 package io.kagami.cli.demo;
 
-import io.kagami.cli.wire.Offsets;
-import io.kagami.cli.wire.Refused;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.Node;
 import io.kagami.protocol.client.Reply;
@@ -12,6 +9,9 @@ import io.kagami.protocol.client.admin.LogCalls;
 import io.kagami.protocol.client.admin.Result;
 import io.kagami.protocol.client.admin.TopicCalls;
 import io.kagami.protocol.client.admin.TopicCalls.NewTopic;
+import io.kagami.protocol.client.blocking.Offsets;
+import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.records.RecordBatches;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -135,11 +135,13 @@ final class SourceWriter {
 
     private void stored(CompletableFuture<Reply> answer) {
         wire.read(answer, reply -> {
-            ((ProduceResponseData) reply.body()).responses().forEach(topic -> topic.partitionResponses()
-                    .forEach(partition -> wire.check(
-                            partition.errorCode(),
-                            partition.errorMessage(),
-                            "Cannot write to " + topic.name() + "-" + partition.index())));
+            ((ProduceResponseData) reply.body())
+                    .responses()
+                    .forEach(topic -> topic.partitionResponses()
+                            .forEach(partition -> wire.check(
+                                    partition.errorCode(),
+                                    partition.errorMessage(),
+                                    "Cannot write to " + topic.name() + "-" + partition.index())));
             return null;
         });
     }
@@ -254,11 +256,15 @@ final class SourceWriter {
         int coordinator = coordinator(GROUP, group);
         retry(
                 "commit for group " + group,
-                () -> ask(coordinator, commit, TXN_OFFSETS_MAX, reply -> ((TxnOffsetCommitResponseData) reply.body())
-                        .topics().stream()
-                                .flatMap(result -> result.partitions().stream())
-                                .map(result -> Errors.forCode(result.errorCode()))
-                                .reduce(Errors.NONE, SourceWriter::firstError)));
+                () -> ask(
+                        coordinator,
+                        commit,
+                        TXN_OFFSETS_MAX,
+                        reply -> ((TxnOffsetCommitResponseData) reply.body())
+                                .topics().stream()
+                                        .flatMap(result -> result.partitions().stream())
+                                        .map(result -> Errors.forCode(result.errorCode()))
+                                        .reduce(Errors.NONE, SourceWriter::firstError)));
     }
 
     /** Moves the start of a partition's log. */

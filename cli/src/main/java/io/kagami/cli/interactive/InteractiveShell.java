@@ -11,11 +11,11 @@ import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.TerminalText;
-import io.kagami.cli.wire.Groups;
-import io.kagami.cli.wire.Refused;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.MirrorListing;
 import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.client.blocking.Groups;
+import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.client.blocking.Wire;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -82,7 +82,9 @@ final class InteractiveShell {
                             "History is not saved: you have no home directory of your own. Set KAGAMI_HISTORY to a file, or to off.");
         }
         return new CommandHistory(
-                file.isEmpty() || file.equals("off") ? null : Path.of(file), commands, failure -> screen.err()
+                file.isEmpty() || file.equals("off") ? null : Path.of(file),
+                commands,
+                failure -> screen.err()
                         .println(TerminalText.escape("History is not saved: " + file + ": " + FileReason.of(failure)
                                 + ". Set KAGAMI_HISTORY to another file, or to off.")));
     }

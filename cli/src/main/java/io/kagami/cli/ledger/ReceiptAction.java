@@ -8,13 +8,13 @@ import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.TopicNotes;
 import io.kagami.cli.wire.Ledger;
-import io.kagami.cli.wire.Refused;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.ListClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.ListClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.TopicSummary;
 import java.util.List;
@@ -145,8 +145,9 @@ public final class ReceiptAction extends MirrorAction {
                 LedgerRows.offsetsAge(receipt)
                         .map(Printable::text)
                         .ifPresent((hasFixedLayout() ? screen.err() : screen.out())::println);
-                receipt.differences().forEach(text -> screen.out()
-                        .println(Printable.text(topic + " differs from the source: " + text)));
+                receipt.differences()
+                        .forEach(text ->
+                                screen.out().println(Printable.text(topic + " differs from the source: " + text)));
             });
             printNote(OFFSETS_LEGEND);
         }

@@ -5,8 +5,8 @@ import io.kagami.cli.registry.RegistryRecord.SubjectDeletion;
 import io.kagami.cli.registry.RegistryRecord.Tombstone;
 import io.kagami.cli.registry.RegistryRecord.Version;
 import io.kagami.cli.wire.LeaderReader;
-import io.kagami.cli.wire.Refused;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.client.blocking.Refused;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.MalformedRecords;
 import io.kagami.protocol.records.RecordView;
@@ -44,8 +44,9 @@ public final class Registry {
         Registry registry = new Registry();
         replay(
                 partition,
-                batch -> batch.forEach(INFLATED_BYTES_MAX, record -> RegistryRecord.parse(record)
-                        .ifPresent(registry::apply)));
+                batch -> batch.forEach(
+                        INFLATED_BYTES_MAX,
+                        record -> RegistryRecord.parse(record).ifPresent(registry::apply)));
         return registry;
     }
 

@@ -3,9 +3,9 @@ package io.kagami.it.bench;
 import io.kagami.broker.metadata.ClusterReader;
 import io.kagami.broker.metadata.core.ClusterState;
 import io.kagami.broker.metadata.core.TopicImage;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.Reply;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.records.RecordBatches;
@@ -111,8 +111,11 @@ record StopRow(int mirrorPartitions, boolean replicated) implements Row {
                     .forEach((leader, request) ->
                             replies.add(wire.connection(leader).send(request, PRODUCE_VERSION)));
             replies.forEach(pending -> wire.read(pending, reply -> {
-                ((ProduceResponseData) reply.body()).responses().forEach(topic -> topic.partitionResponses()
-                        .forEach(p -> wire.check(p.errorCode(), p.errorMessage(), "Writing to " + topic.name())));
+                ((ProduceResponseData) reply.body())
+                        .responses()
+                        .forEach(topic -> topic.partitionResponses()
+                                .forEach(p ->
+                                        wire.check(p.errorCode(), p.errorMessage(), "Writing to " + topic.name())));
                 return null;
             }));
         });

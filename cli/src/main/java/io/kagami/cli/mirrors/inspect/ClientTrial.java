@@ -2,9 +2,6 @@ package io.kagami.cli.mirrors.inspect;
 
 import io.kagami.cli.connection.ClientConfig;
 import io.kagami.cli.connection.Clusters;
-import io.kagami.cli.wire.Groups;
-import io.kagami.cli.wire.Refused;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
@@ -14,6 +11,9 @@ import io.kagami.protocol.client.ConnectionClosed;
 import io.kagami.protocol.client.HostPort;
 import io.kagami.protocol.client.Node;
 import io.kagami.protocol.client.admin.MetadataCalls;
+import io.kagami.protocol.client.blocking.Groups;
+import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.security.ClientName;
 import io.kagami.protocol.security.LoginMethod;
 import io.kagami.protocol.security.LoginReport;
@@ -156,13 +156,15 @@ final class ClientTrial {
     private Optional<String> sourceAddress() {
         List<LoginMethod> known = target.report().sourceMethods();
         List<LoginMethod> fitting = fitting(known);
-        return Optional.ofNullable(target.sourceServer()).or(() -> Stream.of(
-                        fitting.stream().filter(this::isInFile),
-                        fitting.stream(),
-                        known.stream().filter(method -> method.protocol().equals(wanted.protocol())))
-                .flatMap(Function.identity())
-                .map(LoginMethod::address)
-                .findFirst());
+        return Optional.ofNullable(target.sourceServer())
+                .or(() -> Stream.of(
+                                fitting.stream().filter(this::isInFile),
+                                fitting.stream(),
+                                known.stream()
+                                        .filter(method -> method.protocol().equals(wanted.protocol())))
+                        .flatMap(Function.identity())
+                        .map(LoginMethod::address)
+                        .findFirst());
     }
 
     private void readSource() {

@@ -1,10 +1,10 @@
 package io.kagami.cli.mirrors.manage;
 
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.ApplyClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.ConfigDiff;
 import io.kagami.protocol.MirrorMessages.MirrorDiff;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.client.blocking.Wire;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -26,12 +26,11 @@ record ApplyView(ApplyClusterMirrorsResponse response, boolean dryRun) {
         List<String> lines = new ArrayList<>();
         for (MirrorDiff diff : response.mirrors()) {
             String would = dryRun ? "would be " : "";
-            String outcome =
-                    switch (action(diff)) {
-                        case CREATE -> would + "created";
-                        case UPDATE -> would + "updated";
-                        case NONE -> "unchanged";
-                    };
+            String outcome = switch (action(diff)) {
+                case CREATE -> would + "created";
+                case UPDATE -> would + "updated";
+                case NONE -> "unchanged";
+            };
             lines.add("Mirror " + diff.mirror() + ": " + outcome);
             diff.changes().forEach(change -> lines.add("  " + line(change)));
         }
