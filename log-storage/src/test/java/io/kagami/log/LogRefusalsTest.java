@@ -27,7 +27,8 @@ class LogRefusalsTest {
     private static final LogOptions OPTIONS = new LogOptions(100, Long.MAX_VALUE, 100, 1 << 12);
     private static final LogName NAME = new LogName("t", 0);
 
-    @TempDir Path root;
+    @TempDir
+    Path root;
 
     private static PartitionLog fill(PartitionLog log, long removedEnd) {
         for (long offset = 0; offset < 6; offset += 2) {
@@ -43,7 +44,8 @@ class LogRefusalsTest {
         try (RepairedLog original = new RepairedLog(root, OPTIONS)) {
             PartitionLog kept = original.directory().create(new LogName("kept", 0), new UUID(3, 4), OPTIONS);
 
-            assertThat(kept.appendLinked(fill(original.log(), removedEnd).view(), 2)).isTrue();
+            assertThat(kept.appendLinked(fill(original.log(), removedEnd).view(), 2))
+                    .isTrue();
             assertThat(kept.view().removals().endOffset()).isEqualTo(expected);
         }
     }
@@ -54,7 +56,11 @@ class LogRefusalsTest {
             PartitionLog log = fill(replica.log(), 0);
             log.advanceStart(2);
 
-            assertThat(List.<Runnable>of(() -> log.restartAt(-1), () -> log.advanceStart(7), () -> log.keepDigest(new StartDigest(1, 9)), () -> log.keepDigest(new StartDigest(7, 9))))
+            assertThat(List.<Runnable>of(
+                            () -> log.restartAt(-1),
+                            () -> log.advanceStart(7),
+                            () -> log.keepDigest(new StartDigest(1, 9)),
+                            () -> log.keepDigest(new StartDigest(7, 9))))
                     .allSatisfy(change -> assertThatThrownBy(change::run).isInstanceOf(IllegalArgumentException.class));
             assertThat(log.view()).returns(2L, LogView::startOffset).returns(6L, LogView::endOffset);
         }
@@ -64,11 +70,14 @@ class LogRefusalsTest {
     void aLogIsFlushedOnlyBelowTheEndOfItsLastFlush() {
         try (RepairedLog replica = new RepairedLog(root, OPTIONS.with(new LogOptions.Flush(2, 50)))) {
             SegmentedLog log = (SegmentedLog) fill(replica.log(), 0);
-            assertThat(log.flushDue(log.forcedMs() + 50)).as("without a new record").isFalse();
+            assertThat(log.flushDue(log.forcedMs() + 50))
+                    .as("without a new record")
+                    .isFalse();
 
             log.append(batch(0, 0, 1), 0);
             assertThat(List.of(log.isFlushedBelow(6), log.isFlushedBelow(7))).containsExactly(true, false);
-            assertThat(List.of(log.flushDue(), log.flushDue(log.forcedMs() + 49), log.flushDue(log.forcedMs() + 50))).containsExactly(false, false, true);
+            assertThat(List.of(log.flushDue(), log.flushDue(log.forcedMs() + 49), log.flushDue(log.forcedMs() + 50)))
+                    .containsExactly(false, false, true);
 
             log.truncateTo(4);
             log.append(batch(0, 0, 2), 0);
@@ -79,7 +88,8 @@ class LogRefusalsTest {
 
     @Test
     void aLogThatAwaitsARepairIsNotCompacted() throws IOException, Pace.Stopped {
-        try (RepairedLog replica = new RepairedLog(root, OPTIONS.with(new LogOptions.Compaction(true, 0, 0, Long.MAX_VALUE, 0)))) {
+        try (RepairedLog replica =
+                new RepairedLog(root, OPTIONS.with(new LogOptions.Compaction(true, 0, 0, Long.MAX_VALUE, 0)))) {
             PartitionLog log = fill(replica.log(), 0);
             assertThat(log.dirty(9_000, 6)).isPresent();
 
@@ -101,7 +111,9 @@ class LogRefusalsTest {
         }
 
         try (OfflineTrim trim = new OfflineTrim(new FileDisk(), root)) {
-            assertThat(trim.plan("t", Long.MAX_VALUE)).extracting(OfflineTrim.Cut::toOffset).containsExactly(expectedEnd);
+            assertThat(trim.plan("t", Long.MAX_VALUE))
+                    .extracting(OfflineTrim.Cut::toOffset)
+                    .containsExactly(expectedEnd);
             Files.createFile(root.resolve("t-0").resolve(Staging.COMMITTED));
             assertThat(trim.plan("t", Long.MAX_VALUE)).as("during a repair").isEmpty();
         }
@@ -113,22 +125,28 @@ class LogRefusalsTest {
     void aMoveThatIsOvertakenBeforeItsLastStepLeavesTheLogWhereItIs(String event) throws Pace.Stopped {
         Path from = root.resolve("a");
         Path to = root.resolve("b");
-        try (LogDirectories logs = LogDirectories.open(new FileDisk(), List.of(from, to), name -> OPTIONS, InstantSource.system(), 1)) {
+        try (LogDirectories logs =
+                LogDirectories.open(new FileDisk(), List.of(from, to), name -> OPTIONS, InstantSource.system(), 1)) {
             SegmentedLog log = (SegmentedLog) fill(logs.create(NAME, new UUID(1, 2), OPTIONS), 0);
             List<PartitionLog> moved = new ArrayList<>();
             AtomicInteger tasks = new AtomicInteger();
             logs.moves().begin(NAME, to);
 
-            logs.moves().advance(NAME, Pace.UNLIMITED, task -> {
-                if (tasks.incrementAndGet() == 2) {
-                    switch (event) {
-                        case "cancellation" -> logs.moves().drop(NAME);
-                        case "fault" -> log.fence(new StorageFault("Input/output error", null));
-                        default -> log.truncateTo(4);
-                    }
-                }
-                task.run();
-            }, moved::add);
+            logs.moves()
+                    .advance(
+                            NAME,
+                            Pace.UNLIMITED,
+                            task -> {
+                                if (tasks.incrementAndGet() == 2) {
+                                    switch (event) {
+                                        case "cancellation" -> logs.moves().drop(NAME);
+                                        case "fault" -> log.fence(new StorageFault("Input/output error", null));
+                                        default -> log.truncateTo(4);
+                                    }
+                                }
+                                task.run();
+                            },
+                            moved::add);
 
             assertThat(tasks).hasValue(2);
             assertThat(moved).isEmpty();

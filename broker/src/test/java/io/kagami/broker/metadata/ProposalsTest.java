@@ -20,7 +20,8 @@ class ProposalsTest {
     private final Proposals proposals = new Proposals(SESSION);
 
     private CompletionStage<Errors> propose(CompletableFuture<Long> appended) {
-        return proposals.propose(entry -> appended, new ClusterRecord.ProducerIdsAllocated(1), (before, after) -> Errors.NONE)
+        return proposals
+                .propose(entry -> appended, new ClusterRecord.ProducerIdsAllocated(1), (before, after) -> Errors.NONE)
                 .exceptionally(failure -> Errors.forCode(Refused.codeOf(Causes.of(failure))));
     }
 
@@ -33,13 +34,21 @@ class ProposalsTest {
         proposals.applied(SESSION, 2, ClusterState.EMPTY, accepted);
         assertThat(outcome).isNotDone();
 
-        proposals.applied(SESSION, 1, ClusterState.EMPTY, ClusterState.EMPTY.apply(1, new ClusterRecord.ProducerIdsAllocated(0)));
+        proposals.applied(
+                SESSION, 1, ClusterState.EMPTY, ClusterState.EMPTY.apply(1, new ClusterRecord.ProducerIdsAllocated(0)));
         assertThat(outcome).isCompletedWithValue(Errors.INVALID_REQUEST);
     }
 
     @ParameterizedTest
-    @CsvSource({"NOT_LEADER, NOT_CONTROLLER", "OVERLOADED, THROTTLING_QUOTA_EXCEEDED", "TOO_LARGE, INVALID_REQUEST", "REFUSED, INVALID_REQUEST", "OUTCOME_UNKNOWN, REQUEST_TIMED_OUT"})
+    @CsvSource({
+        "NOT_LEADER, NOT_CONTROLLER",
+        "OVERLOADED, THROTTLING_QUOTA_EXCEEDED",
+        "TOO_LARGE, INVALID_REQUEST",
+        "REFUSED, INVALID_REQUEST",
+        "OUTCOME_UNKNOWN, REQUEST_TIMED_OUT"
+    })
     void onlyAnUnknownOutcomeIsATimeout(ProposalFailed.Reason reason, Errors error) {
-        assertThat(propose(CompletableFuture.failedFuture(new ProposalFailed(reason, "it failed")))).isCompletedWithValue(error);
+        assertThat(propose(CompletableFuture.failedFuture(new ProposalFailed(reason, "it failed"))))
+                .isCompletedWithValue(error);
     }
 }

@@ -11,7 +11,6 @@ import io.kagami.broker.metadata.core.TestCluster;
 import io.kagami.broker.metadata.core.TopicRecord;
 import io.kagami.broker.partition.core.FollowerFetch;
 import io.kagami.broker.partition.core.FullDisks;
-import io.kagami.log.FileLogDirectory;
 import io.kagami.log.LogDirectories;
 import io.kagami.log.LogDirectory;
 import io.kagami.log.LogOptions;
@@ -65,7 +64,11 @@ public final class HostedReplica implements AutoCloseable {
 
     public HostedReplica(String topic, Path directory, LogOptions options, String mirror, Integer... replicas) {
         logs = LogDirectories.open(
-                new FileDisk(FileDisk.filesMax(), path -> space), List.of(directory), name -> options, InstantSource.fixed(Instant.EPOCH), 1);
+                new FileDisk(FileDisk.filesMax(), path -> space),
+                List.of(directory),
+                name -> options,
+                InstantSource.fixed(Instant.EPOCH),
+                1);
         space.refresh();
         table = new PartitionTable(
                 logs,
@@ -75,7 +78,7 @@ public final class HostedReplica implements AutoCloseable {
                 new LocalNode(1, nowMs::get, Map.of(), DirectoryEvidence.NONE, new AtomicBoolean(), true));
         apply(new MirrorRecord.MirrorCreated("m", Map.of("failover.consistent", "true")));
         apply(new TopicRecord.TopicCreated(
-topic,
+                topic,
                 PARTITION.topicId(),
                 List.of(0),
                 Map.of(),
@@ -123,12 +126,24 @@ topic,
 
     /** Node 2 fetches from this leader. */
     public void fetch(long startOffset, long offset) {
-        partition.role().onFetch(new FollowerFetch(2, cluster.epoch(2), partition.leaderEpoch(), offset, startOffset, false));
+        partition
+                .role()
+                .onFetch(new FollowerFetch(2, cluster.epoch(2), partition.leaderEpoch(), offset, startOffset, false));
     }
 
     /** A response of node 2 to this follower's fetch. */
     public LeaderResponse response(ByteBuffer records, long highWatermark, long startOffset) {
-        return new LeaderResponse(partition.leaderEpoch(), partition.view().endOffset(), false, null, Optional.empty(), records, highWatermark, startOffset, -1, -1);
+        return new LeaderResponse(
+                partition.leaderEpoch(),
+                partition.view().endOffset(),
+                false,
+                null,
+                Optional.empty(),
+                records,
+                highWatermark,
+                startOffset,
+                -1,
+                -1);
     }
 
     void leaveFree(long bytes) {

@@ -29,10 +29,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 class LogsAtStartTest {
     private static final LogName NAME = new LogName("t", 0);
 
-    @TempDir Path root;
+    @TempDir
+    Path root;
 
     private LogDirectories open(Path... directories) {
-        return LogDirectories.open(new FileDisk(), List.of(directories), name -> LogOptions.DEFAULT, InstantSource.system(), 1);
+        return LogDirectories.open(
+                new FileDisk(), List.of(directories), name -> LogOptions.DEFAULT, InstantSource.system(), 1);
     }
 
     private void write(Path directory, Uuid topicId) {
@@ -44,13 +46,20 @@ class LogsAtStartTest {
     /** Returns the log end offset, "offline" or "none". */
     private String start(TestCluster cluster, Path... directories) {
         try (LogDirectories logs = open(directories);
-                PartitionLoops loops = new PartitionLoops(1, new DiskWatch(List.of(), System::nanoTime), (what, failure) -> {})) {
-            PartitionTable table = new PartitionTable(logs, loops, (topic, overrides) -> LogOptions.DEFAULT, Map::of,
+                PartitionLoops loops =
+                        new PartitionLoops(1, new DiskWatch(List.of(), System::nanoTime), (what, failure) -> {})) {
+            PartitionTable table = new PartitionTable(
+                    logs,
+                    loops,
+                    (topic, overrides) -> LogOptions.DEFAULT,
+                    Map::of,
                     new LocalNode(1, () -> 0, Map.of(), DirectoryEvidence.NONE, new AtomicBoolean(), false));
             table.follow(table.image(), cluster.state());
             table.close();
             return table.replica("t", 0)
-                    .map(replica -> replica.mode() == Partition.Mode.OFFLINE ? "offline" : Long.toString(replica.view().endOffset()))
+                    .map(replica -> replica.mode() == Partition.Mode.OFFLINE
+                            ? "offline"
+                            : Long.toString(replica.view().endOffset()))
                     .orElse("none");
         }
     }
@@ -65,7 +74,8 @@ class LogsAtStartTest {
         "2, other ID, 0, true",
         "1, other ID, 0, true"
     })
-    void aLogIsDeletedOnlyIfAClusterKnowsThatItIsObsolete(int nodes, String topic, String served, boolean stray) throws IOException {
+    void aLogIsDeletedOnlyIfAClusterKnowsThatItIsObsolete(int nodes, String topic, String served, boolean stray)
+            throws IOException {
         write(root, topic.equals("other ID") ? new Uuid(7, 7) : PARTITION.topicId());
         TestCluster cluster = TestCluster.of(nodes);
         if (!topic.equals("unknown")) {
@@ -78,7 +88,8 @@ class LogsAtStartTest {
         assertThat(start(cluster, root)).isEqualTo(served);
         assertThat(Files.exists(root.resolve("t-0"))).isEqualTo(!served.equals("none"));
         try (Stream<Path> entries = Files.list(root)) {
-            assertThat(entries.anyMatch(entry -> entry.toString().endsWith("-stray"))).isEqualTo(stray);
+            assertThat(entries.anyMatch(entry -> entry.toString().endsWith("-stray")))
+                    .isEqualTo(stray);
         }
     }
 
@@ -87,7 +98,8 @@ class LogsAtStartTest {
         Path online = root.resolve("online");
         Path offline = Files.createFile(root.resolve("offline"));
 
-        assertThat(start(TestCluster.of(1).withTopic("t", 1, 1), online, offline)).isEqualTo("offline");
+        assertThat(start(TestCluster.of(1).withTopic("t", 1, 1), online, offline))
+                .isEqualTo("offline");
         assertThat(online.resolve("t-0")).doesNotExist();
     }
 }

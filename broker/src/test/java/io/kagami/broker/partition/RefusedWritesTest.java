@@ -12,8 +12,6 @@ import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.List;
-import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AutoClose;
@@ -24,9 +22,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** What a replica does not write or delete. */
 class RefusedWritesTest {
-    @TempDir Path directory;
+    @TempDir
+    Path directory;
 
-    @AutoClose private HostedReplica replica;
+    @AutoClose
+    private HostedReplica replica;
 
     private LocalPartition host(String mirror, Integer... replicas) {
         replica = new HostedReplica(directory, PLAIN, mirror, replicas);
@@ -42,7 +42,12 @@ class RefusedWritesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"deleted, UNKNOWN_TOPIC_OR_PARTITION", "deposed, NOT_LEADER_OR_FOLLOWER", "offline, KAFKA_STORAGE_ERROR", "mirrored, INVALID_REQUEST"})
+    @CsvSource({
+        "deleted, UNKNOWN_TOPIC_OR_PARTITION",
+        "deposed, NOT_LEADER_OR_FOLLOWER",
+        "offline, KAFKA_STORAGE_ERROR",
+        "mirrored, INVALID_REQUEST"
+    })
     void onlyAnOnlineLeaderOfAWritableTopicTakesClientsChanges(String state, Errors error) {
         LocalPartition partition = host(state.equals("mirrored") ? "m" : null, 1, 2);
         replica.fetch(0, 6);
@@ -67,7 +72,8 @@ class RefusedWritesTest {
         "compact, 2, POLICY_VIOLATION, 0",
         "'compact,delete', 2, NONE, 2"
     })
-    void aClientDeletesOnlyCommittedRecordsOfATopicThatDeletes(String policy, long offset, Errors error, long startOffset) {
+    void aClientDeletesOnlyCommittedRecordsOfATopicThatDeletes(
+            String policy, long offset, Errors error, long startOffset) {
         LocalPartition partition = host(null, 1, 2);
         replica.configure("cleanup.policy", policy);
         replica.fetch(0, 4);
@@ -80,18 +86,37 @@ class RefusedWritesTest {
     void anOpenTransactionTakesNoPlainBatchAndNoMarkerOfAReplacedCoordinator() {
         LocalPartition partition = host(null, 1);
 
-        assertThat(Stream.of(ofProducer(0).transactional().build(), marker(5), ofProducer(1).transactional().build(), ofProducer(2).build(), marker(4), marker(5))
+        assertThat(Stream.of(
+                                ofProducer(0).transactional().build(),
+                                marker(5),
+                                ofProducer(1).transactional().build(),
+                                ofProducer(2).build(),
+                                marker(4),
+                                marker(5))
                         .map(batch -> errorOf(partition.append(batch))))
-                .containsExactly(Errors.NONE, Errors.NONE, Errors.NONE, Errors.INVALID_TXN_STATE, Errors.TRANSACTION_COORDINATOR_FENCED, Errors.NONE);
+                .containsExactly(
+                        Errors.NONE,
+                        Errors.NONE,
+                        Errors.NONE,
+                        Errors.INVALID_TXN_STATE,
+                        Errors.TRANSACTION_COORDINATOR_FENCED,
+                        Errors.NONE);
         replica.assertLog(0, 10);
     }
 
     @ParameterizedTest
-    @CsvSource({"1, 6, 0, NONE", "2, 6, 0, NOT_LEADER_OR_FOLLOWER", "1, 5, 0, INVALID_REQUEST", "1, 7, 0, INVALID_REQUEST", "1, 6, 1, INVALID_REQUEST"})
+    @CsvSource({
+        "1, 6, 0, NONE",
+        "2, 6, 0, NOT_LEADER_OR_FOLLOWER",
+        "1, 5, 0, INVALID_REQUEST",
+        "1, 7, 0, INVALID_REQUEST",
+        "1, 6, 1, INVALID_REQUEST"
+    })
     void keptBatchesNeedTheLeaderItsLogEndAndItsEpoch(int leader, long expectedEnd, int epoch, Errors error) {
         LocalPartition partition = host(null, leader, 3 - leader);
 
-        assertThat(errorOf(partition.appendKept(expectedEnd, batch(6, 1, epoch), -1))).isEqualTo(error);
+        assertThat(errorOf(partition.appendKept(expectedEnd, batch(6, 1, epoch), -1)))
+                .isEqualTo(error);
         replica.assertLog(0, error == Errors.NONE ? 7 : 6);
     }
 
@@ -103,8 +128,12 @@ class RefusedWritesTest {
             errorOf(partition.closeMirror());
         }
 
-        assertThat(Stream.of(partition.abortOpen(epoch), partition.commitOpen(epoch, any -> true), partition.resetProducers(epoch, 9),
-                        partition.appendOwn(6, batch(6, 1, epoch)), partition.appendRestored(6, batch(6, 1, epoch), -1)))
+        assertThat(Stream.of(
+                        partition.abortOpen(epoch),
+                        partition.commitOpen(epoch, any -> true),
+                        partition.resetProducers(epoch, 9),
+                        partition.appendOwn(6, batch(6, 1, epoch)),
+                        partition.appendRestored(6, batch(6, 1, epoch), -1)))
                 .map(HostedReplica::errorOf)
                 .containsOnly(error);
         replica.assertLog(0, 6);
@@ -138,7 +167,8 @@ class RefusedWritesTest {
         replica.configure("min.insync.replicas", minIsr);
         replica.leaveFree(FLOOR_BYTES * percentOfFloor / 100);
 
-        assertThat(errorOf(partition.replicate(replica.response(batch(6, 1, 0), 7, 2)))).isEqualTo(appends ? Errors.NONE : Errors.KAFKA_STORAGE_ERROR);
+        assertThat(errorOf(partition.replicate(replica.response(batch(6, 1, 0), 7, 2))))
+                .isEqualTo(appends ? Errors.NONE : Errors.KAFKA_STORAGE_ERROR);
         replica.assertLog(2, appends ? 7 : 6);
         assertThat(partition.highWatermark()).isEqualTo(partition.view().endOffset());
     }
@@ -147,10 +177,19 @@ class RefusedWritesTest {
     @CsvSource({"3, 0, APPENDED, 9", "3, -1, NO_SPACE, 8", "1, 0, NO_SPACE, 7", "1, -1, NO_SPACE, 6"})
     void aMirrorAppendsTheWholeBatchesThatFitAboveTheFloor(int batches, int extraBytes, Result result, long endOffset) {
         LocalPartition partition = host("m", 1);
-        ByteBuffer three = ByteBuffer.allocate(1024).put(batch(6, 1, 0)).put(batch(7, 1, 0)).put(batch(8, 1, 0)).flip();
+        ByteBuffer three = ByteBuffer.allocate(1024)
+                .put(batch(6, 1, 0))
+                .put(batch(7, 1, 0))
+                .put(batch(8, 1, 0))
+                .flip();
         replica.leaveFree(FLOOR_BYTES + three.remaining() / 3L * batches + extraBytes);
 
-        assertThat(partition.appendMirrored(6, three).toCompletableFuture().join().result()).isEqualTo(result);
+        assertThat(partition
+                        .appendMirrored(6, three)
+                        .toCompletableFuture()
+                        .join()
+                        .result())
+                .isEqualTo(result);
         replica.assertLog(0, endOffset);
     }
 

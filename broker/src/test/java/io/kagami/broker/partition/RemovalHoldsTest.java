@@ -22,12 +22,16 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Which removals each situation keeps from the whole log. */
 class RemovalHoldsTest {
-    @TempDir Path directory;
+    @TempDir
+    Path directory;
 
-    @AutoClose private HostedReplica replica;
+    @AutoClose
+    private HostedReplica replica;
 
     private Set<Reason> held() {
-        return Stream.of(Reason.values()).filter(reason -> replica.partition.remover().bound(reason) < 6).collect(Collectors.toCollection(() -> EnumSet.noneOf(Reason.class)));
+        return Stream.of(Reason.values())
+                .filter(reason -> replica.partition.remover().bound(reason) < 6)
+                .collect(Collectors.toCollection(() -> EnumSet.noneOf(Reason.class)));
     }
 
     private Set<Reason> heldBy(Runnable change) {
@@ -40,7 +44,17 @@ class RemovalHoldsTest {
 
     private void push() {
         replica.apply(new MirrorRecord.MirrorCreated("target", Map.of()));
-        replica.apply(new PushRecord.Started(PARTITION.topicId(), -1, new Push("target", 0, 0, Push.Stage.PREPARING, false, Push.unstarted("target").target(), List.of(PushProgress.NEW))));
+        replica.apply(new PushRecord.Started(
+                PARTITION.topicId(),
+                -1,
+                new Push(
+                        "target",
+                        0,
+                        0,
+                        Push.Stage.PREPARING,
+                        false,
+                        Push.unstarted("target").target(),
+                        List.of(PushProgress.NEW))));
     }
 
     private void mirrorWithoutCut() {
@@ -54,7 +68,14 @@ class RemovalHoldsTest {
         replica = new HostedReplica(directory, PLAIN, null, 1, 2);
         replica.fetch(0, 3);
 
-        assertThat(held()).containsOnly(Reason.RETENTION, Reason.COMPACTION, Reason.SOURCE_COMPACTION, Reason.DELETE_RECORDS, Reason.RELAYED, Reason.EVICTION);
+        assertThat(held())
+                .containsOnly(
+                        Reason.RETENTION,
+                        Reason.COMPACTION,
+                        Reason.SOURCE_COMPACTION,
+                        Reason.DELETE_RECORDS,
+                        Reason.RELAYED,
+                        Reason.EVICTION);
         replica.run(log -> replica.partition.remover().evictBelow(6));
         assertThat(replica.partition.view().localStartOffset()).isEqualTo(2);
     }
@@ -79,6 +100,7 @@ class RemovalHoldsTest {
     void aBackupRound() {
         mirrorWithoutCut();
 
-        assertThat(heldBy(() -> replica.partition.backup().hold(0, 600_000))).containsOnly(Reason.SOURCE_DELETION, Reason.ACCEPTED);
+        assertThat(heldBy(() -> replica.partition.backup().hold(0, 600_000)))
+                .containsOnly(Reason.SOURCE_DELETION, Reason.ACCEPTED);
     }
 }

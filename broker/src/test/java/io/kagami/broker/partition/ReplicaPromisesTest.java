@@ -35,9 +35,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ReplicaPromisesTest {
     private static final long TIMEOUT_MS = 1_000;
 
-    @TempDir Path directory;
+    @TempDir
+    Path directory;
 
-    @AutoClose private HostedReplica replica;
+    @AutoClose
+    private HostedReplica replica;
 
     /** A flush ends in a later task of the loop, so a stage that is done within its own task has awaited none. */
     private boolean awaitsFlush(Supplier<CompletionStage<Void>> step) {
@@ -49,13 +51,16 @@ class ReplicaPromisesTest {
         });
         assertThat(errorOf(stage.get())).isEqualTo(Errors.NONE);
         if (waits.get()) {
-            replica.run(log -> assertThat(log.isFlushedBelow(log.view().endOffset())).isTrue());
+            replica.run(log ->
+                    assertThat(log.isFlushedBelow(log.view().endOffset())).isTrue());
         }
         return waits.get();
     }
 
     private CompletableFuture<Void> committed(long endOffset) {
-        return replica.partition.committed(replica.partition.tenure(), endOffset, TIMEOUT_MS).toCompletableFuture();
+        return replica.partition
+                .committed(replica.partition.tenure(), endOffset, TIMEOUT_MS)
+                .toCompletableFuture();
     }
 
     private void expireAt(long nowMs) {
@@ -74,21 +79,27 @@ class ReplicaPromisesTest {
         "__mirror_kept_1, writable, true"
     })
     void aFollowerFlushesWhatItsLeaderFlushesBeforeItFetchesAgain(String topic, String state, boolean flushes) {
-        replica = new HostedReplica(topic, directory,
+        replica = new HostedReplica(
+                topic,
+                directory,
                 state.equals("flush.messages") ? PLAIN.with(new LogOptions.Flush(1, Long.MAX_VALUE)) : PLAIN,
-                state.equals("mirrored") || state.equals("stopping") ? "m" : null, 2, 1);
+                state.equals("mirrored") || state.equals("stopping") ? "m" : null,
+                2,
+                1);
         if (state.equals("stopping")) {
             replica.apply(new MirrorRecord.DesiredSet("m", List.of(topic), Desired.STOPPED, Set.of()));
         }
 
-        assertThat(awaitsFlush(() -> replica.partition.replicate(replica.response(batch(6, 1, 0), 6, 0)))).isEqualTo(flushes);
+        assertThat(awaitsFlush(() -> replica.partition.replicate(replica.response(batch(6, 1, 0), 6, 0))))
+                .isEqualTo(flushes);
         replica.assertLog(0, 7);
     }
 
     @Test
     void aFollowerFlushesATruncation() {
         replica = new HostedReplica(directory, PLAIN, null, 2, 1);
-        LeaderResponse diverging = new LeaderResponse(0, 6, false, new EpochEnd(0, 4), Optional.empty(), ByteBuffer.allocate(0), 0, 0, -1, -1);
+        LeaderResponse diverging = new LeaderResponse(
+                0, 6, false, new EpochEnd(0, 4), Optional.empty(), ByteBuffer.allocate(0), 0, 0, -1, -1);
 
         assertThat(awaitsFlush(() -> replica.partition.replicate(diverging))).isTrue();
         replica.assertLog(0, 4);
@@ -102,7 +113,9 @@ class ReplicaPromisesTest {
         switch (change) {
             case "epoch" -> replica.apply(new TopicRecord.LeaderEpochRaised(PARTITION.topicId(), 0, 1));
             case "end" -> replica.run(log -> log.truncateTo(4));
-            case "loss" -> replica.apply(new ReplicationChange.ReplicasFailed(1, replica.cluster.epoch(1), ReplicationChange.Failure.LOST, List.of(PARTITION)));
+            case "loss" ->
+                replica.apply(new ReplicationChange.ReplicasFailed(
+                        1, replica.cluster.epoch(1), ReplicationChange.Failure.LOST, List.of(PARTITION)));
             default -> {}
         }
 
@@ -157,10 +170,13 @@ class ReplicaPromisesTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aWriteOfAnotherTenureIsNotCommitted(boolean replicated) {
-        replica = replicated ? new HostedReplica(directory, PLAIN, null, 1, 2) : new HostedReplica(directory, PLAIN, null, 1);
+        replica = replicated
+                ? new HostedReplica(directory, PLAIN, null, 1, 2)
+                : new HostedReplica(directory, PLAIN, null, 1);
         replica.fetch(0, 6);
 
-        assertThat(errorOf(replica.partition.committed(replica.partition.tenure() + 1, 6, TIMEOUT_MS))).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+        assertThat(errorOf(replica.partition.committed(replica.partition.tenure() + 1, 6, TIMEOUT_MS)))
+                .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
         replica.run(log -> replica.partition.markDeleted());
         assertThat(errorOf(committed(6))).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
     }
@@ -181,7 +197,9 @@ class ReplicaPromisesTest {
         assertThat(errorOf(beyond)).isEqualTo(Errors.REQUEST_TIMED_OUT);
         CompletionStage<Void> waiting = role.startReplicated(4, TIMEOUT_MS);
         replica.fence(1);
-        assertThat(List.of(waiting, role.startReplicated(0, TIMEOUT_MS))).map(HostedReplica::errorOf).containsOnly(Errors.NOT_LEADER_OR_FOLLOWER);
+        assertThat(List.of(waiting, role.startReplicated(0, TIMEOUT_MS)))
+                .map(HostedReplica::errorOf)
+                .containsOnly(Errors.NOT_LEADER_OR_FOLLOWER);
     }
 
     @Test
@@ -203,7 +221,8 @@ class ReplicaPromisesTest {
 
     @Test
     void aFollowerEvictsOnlyWhatItsCurrentLeaderHasConfirmedAndCommitted() {
-        replica = new HostedReplica(directory, PLAIN.with(new LogOptions.Tiering(LogOptions.Tiering.Mode.ON, -1, -1)), null, 2, 1);
+        replica = new HostedReplica(
+                directory, PLAIN.with(new LogOptions.Tiering(LogOptions.Tiering.Mode.ON, -1, -1)), null, 2, 1);
         Evictable log = replica.table.upkeep().evictables().getFirst();
         assertThat(log.agreedEnd(replica.cluster.state())).isZero();
 

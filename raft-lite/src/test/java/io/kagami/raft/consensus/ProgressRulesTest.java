@@ -25,8 +25,14 @@ class ProgressRulesTest {
     private static RaftState state(boolean voted) {
         Membership voters = new Membership(0, List.of(SELF), List.of());
         HardState hardState = new HardState(3, voted ? SELF : null, new HardState.Seat(NODE, voters, 5, true));
-        List<Entry> entries = LongStream.of(3, 4).mapToObj(index -> new Entry(index, 2, Entry.Kind.NO_OP, new byte[0])).toList();
-        return RaftState.restore(Models.GROUP, Models.restored(SELF, hardState, new Snapshot(2, 1, voters, new byte[1]), entries, 100), 100, Models.FACTORY);
+        List<Entry> entries = LongStream.of(3, 4)
+                .mapToObj(index -> new Entry(index, 2, Entry.Kind.NO_OP, new byte[0]))
+                .toList();
+        return RaftState.restore(
+                Models.GROUP,
+                Models.restored(SELF, hardState, new Snapshot(2, 1, voters, new byte[1]), entries, 100),
+                100,
+                Models.FACTORY);
     }
 
     @ParameterizedTest
@@ -43,7 +49,14 @@ class ProgressRulesTest {
         "true,  5, 3, false, 4, 0, false",
         "true,  5, 3, false, 1, 1, false"
     })
-    void aMemberIsRolledBackIfOthersHaveSeenALaterSeatTermVoteOrEntry(boolean voted, long generation, long term, boolean seenVoting, long index, long indexTerm, boolean forgotten) {
+    void aMemberIsRolledBackIfOthersHaveSeenALaterSeatTermVoteOrEntry(
+            boolean voted,
+            long generation,
+            long term,
+            boolean seenVoting,
+            long index,
+            long indexTerm,
+            boolean forgotten) {
         Progress seen = new Progress(new Member(NODE, generation), term, seenVoting, index, indexTerm);
 
         assertThat(ProgressRules.forgotten(seen, SELF, state(voted))).isEqualTo(forgotten);

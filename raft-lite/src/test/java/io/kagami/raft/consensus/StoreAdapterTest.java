@@ -19,7 +19,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class StoreAdapterTest {
     private static List<LogEntry> entries(long term, long... indexes) {
-        return LongStream.of(indexes).mapToObj(index -> Models.logEntry(new Entry(index, term, Entry.Kind.NO_OP, new byte[0]))).toList();
+        return LongStream.of(indexes)
+                .mapToObj(index -> Models.logEntry(new Entry(index, term, Entry.Kind.NO_OP, new byte[0])))
+                .toList();
     }
 
     @ParameterizedTest
@@ -42,6 +44,8 @@ class StoreAdapterTest {
         adapter.flush();
         disk.restart();
 
-        assertThat(new FileRaftStore(disk).load().entries()).map(entry -> Long.toString(entry.term())).containsExactly(terms.split(" "));
+        assertThat(new FileRaftStore(disk).load().entries())
+                .map(entry -> Long.toString(entry.term()))
+                .containsExactly(terms.split(" "));
     }
 }

@@ -21,15 +21,34 @@ class ObserverTest {
     private final Numbers machine = new Numbers();
     private final RaftConfig config = RaftConfig.joining(new Node(2, new UUID(2, 2), "node2"), List.of("node1"));
     private final Links links = new Links(config, (address, message) -> {}, () -> 0);
-    private final Observer observer = new Observer(false, new AppliedLog(machine, new Proposer(1, config.limits(), links, () -> 0), 0), links, () -> 0, 0);
+    private final Observer observer = new Observer(
+            false, new AppliedLog(machine, new Proposer(1, config.limits(), links, () -> 0), 0), links, () -> 0, 0);
 
     private void entries(long request, long term, long... indexes) {
-        observer.receive(LEADER, new Message.Entries(request, term, 9, LongStream.of(indexes).mapToObj(index -> new Entry(index, term, Entry.Kind.COMMAND, Numbers.entry(index, 0))).toList()));
+        observer.receive(
+                LEADER,
+                new Message.Entries(
+                        request,
+                        term,
+                        9,
+                        LongStream.of(indexes)
+                                .mapToObj(index -> new Entry(index, term, Entry.Kind.COMMAND, Numbers.entry(index, 0)))
+                                .toList()));
     }
 
     /** A snapshot of two chunks: its last index, and one number. */
     private void chunk(long request, long term, long snapshotIndex, int number, long value) {
-        observer.receive(LEADER, new Message.Chunk(request, term, snapshotIndex, 1, VOTERS, number, 2, ByteBuffer.allocate(Long.BYTES).putLong(0, value)));
+        observer.receive(
+                LEADER,
+                new Message.Chunk(
+                        request,
+                        term,
+                        snapshotIndex,
+                        1,
+                        VOTERS,
+                        number,
+                        2,
+                        ByteBuffer.allocate(Long.BYTES).putLong(0, value)));
     }
 
     @Test

@@ -49,7 +49,9 @@ class ReplacementRacesTest {
         }
 
         assertThat(leader.quorum().learners()).isEmpty();
-        assertThat(leader.quorum().voters()).hasSize(3).anyMatch(peer -> peer.node().sameAs(voter));
+        assertThat(leader.quorum().voters())
+                .hasSize(3)
+                .anyMatch(peer -> peer.node().sameAs(voter));
     }
 
     @Test
@@ -64,7 +66,9 @@ class ReplacementRacesTest {
 
         for (int id = 1; id <= 2; id++) {
             int added = id;
-            assertThat(cluster.await(leader.call(replica -> replica.addVoter(added, new UUID(0, 0))).handle((done, failure) -> (ProposalFailed) failure)).reason())
+            assertThat(cluster.await(leader.call(replica -> replica.addVoter(added, new UUID(0, 0)))
+                                    .handle((done, failure) -> (ProposalFailed) failure))
+                            .reason())
                     .isEqualTo(ProposalFailed.Reason.REFUSED);
         }
         assertThat(leader.quorum().voters()).hasSize(1);

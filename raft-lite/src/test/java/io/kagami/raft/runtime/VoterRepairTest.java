@@ -47,16 +47,18 @@ class VoterRepairTest {
 
     /** Every node is a voter under its current identity, and has the whole history. */
     private void awaitRepair() {
-        cluster.await("three intact voters", () -> cluster.hosts.stream()
-                .allMatch(host -> host.up()
-                        && host.quorum().voter()
-                        && host.quorum().leaderId() >= 0
-                        && host.quorum().learners().isEmpty()
-                        && host.machine.seen.size() == cluster.history.size()
-                        && directories(host.quorum().voters())
-                                .containsAll(cluster.hosts.stream()
-                                        .map(each -> each.node.directoryId())
-                                        .toList())));
+        cluster.await(
+                "three intact voters",
+                () -> cluster.hosts.stream()
+                        .allMatch(host -> host.up()
+                                && host.quorum().voter()
+                                && host.quorum().leaderId() >= 0
+                                && host.quorum().learners().isEmpty()
+                                && host.machine.seen.size() == cluster.history.size()
+                                && directories(host.quorum().voters())
+                                        .containsAll(cluster.hosts.stream()
+                                                .map(each -> each.node.directoryId())
+                                                .toList())));
         assertThat(cluster.awaitLeader().quorum().voters()).hasSize(3);
     }
 

@@ -25,7 +25,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Files that are intact by themselves, but do not make a log that this node may vote with. */
 class MisplacedFilesTest {
     private static final String LOG = "log-00000000000000000001.raft";
-    private static final List<Member> MEMBERS = IntStream.rangeClosed(1, 3).mapToObj(id -> new Member(new Node(id, new UUID(id, id), ""), 0)).toList();
+    private static final List<Member> MEMBERS = IntStream.rangeClosed(1, 3)
+            .mapToObj(id -> new Member(new Node(id, new UUID(id, id), ""), 0))
+            .toList();
     private static final Membership FOUNDERS = new Membership(0, MEMBERS.subList(0, 2), List.of());
 
     private final CrashDisk disk = new CrashDisk(new Random(1), false);
@@ -37,7 +39,8 @@ class MisplacedFilesTest {
     private FileRaftStore member() {
         FileRaftStore store = new FileRaftStore(disk);
         store.load();
-        store.saveHardState(new HardState(1, null, new HardState.Seat(MEMBERS.getFirst().node(), FOUNDERS, 0, true)));
+        store.saveHardState(
+                new HardState(1, null, new HardState.Seat(MEMBERS.getFirst().node(), FOUNDERS, 0, true)));
         store.append(List.of(entry(1)));
         return store;
     }
@@ -82,7 +85,10 @@ class MisplacedFilesTest {
         FileRaftStore store = member();
         store.saveApplied(1, FOUNDERS);
         if (learner) {
-            MembershipChange added = new MembershipChange(MembershipChange.Step.ADD_LEARNER, MEMBERS.getLast(), new Membership(2, FOUNDERS.voters(), List.of(MEMBERS.getLast())));
+            MembershipChange added = new MembershipChange(
+                    MembershipChange.Step.ADD_LEARNER,
+                    MEMBERS.getLast(),
+                    new Membership(2, FOUNDERS.voters(), List.of(MEMBERS.getLast())));
             store.append(List.of(new Entry(2, 1, Entry.Kind.MEMBERSHIP, added.encode())));
         }
         disk.delete(StateFile.GROUP);

@@ -25,7 +25,8 @@ class InheritedPinTest {
         StoredHistory heir = original.recover(original.point(true), "b.1");
         heir.chunk(4, 6);
         heir.offload();
-        BucketState bucket = BucketState.inheriting(new BucketState.Target("", "b.1", 0, List.of()), Map.of(StoredHistory.PARTITION, heir.head), 1);
+        BucketState bucket = BucketState.inheriting(
+                new BucketState.Target("", "b.1", 0, List.of()), Map.of(StoredHistory.PARTITION, heir.head), 1);
         InheritedPin check = new InheritedPin(store);
         assertThat(check.check(bucket)).isEmpty();
 

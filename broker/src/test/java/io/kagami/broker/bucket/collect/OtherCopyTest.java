@@ -31,7 +31,8 @@ class OtherCopyTest {
         TestCluster cluster = new TestCluster();
         cluster.apply(new ClusterRecord.ClusterIdSet(clusterId));
         Stream.of(before).forEach(cluster::apply);
-        cluster.apply(new TopicRecord.TopicCreated("t", PARTITION.topicId(), List.of(0), Map.of(), null, Uuid.ZERO_UUID));
+        cluster.apply(
+                new TopicRecord.TopicCreated("t", PARTITION.topicId(), List.of(0), Map.of(), null, Uuid.ZERO_UUID));
         StoredHistory history = new StoredHistory(store, prefix);
         history.state = cluster.state();
         return history;
@@ -39,14 +40,29 @@ class OtherCopyTest {
 
     private static void describe(StoredHistory history, long start, long compactedTo, OffsetRanges lost) {
         BucketHead head = history.head;
-        history.head = new BucketHead(1, 1, start, head.endOffset(), head.chunks(), head.tail(), 0,
-                new BucketHead.Facts(-1, compactedTo, 0, LastBatch.UNKNOWN, lost, head.facts().surplus()));
+        history.head = new BucketHead(
+                1,
+                1,
+                start,
+                head.endOffset(),
+                head.chunks(),
+                head.tail(),
+                0,
+                new BucketHead.Facts(
+                        -1,
+                        compactedTo,
+                        0,
+                        LastBatch.UNKNOWN,
+                        lost,
+                        head.facts().surplus()));
     }
 
     private boolean covers(StoredHistory other) throws BucketException {
         Points points = new Points(store);
         Point point = points.read(own.point(true));
-        return new OtherCopy(store, point, points.read(other.point(true))).covered(point.heads(), BucketHead::endOffset).contains(PARTITION);
+        return new OtherCopy(store, point, points.read(other.point(true)))
+                .covered(point.heads(), BucketHead::endOffset)
+                .contains(PARTITION);
     }
 
     @BeforeEach
@@ -74,7 +90,9 @@ class OtherCopyTest {
         "unrelated, true,  2, 8, 1, 0, false",
         "recreated, true,  3, 8, 0, 0, false"
     })
-    void aCopyMayLackOnlyWhatTheSameLogHasRemovedSince(String history, boolean sameBatches, long start, long end, long compactedTo, long lostEnd, boolean expected) throws BucketException {
+    void aCopyMayLackOnlyWhatTheSameLogHasRemovedSince(
+            String history, boolean sameBatches, long start, long end, long compactedTo, long lostEnd, boolean expected)
+            throws BucketException {
         StoredHistory other = switch (history) {
             case "related" -> history("a.2", "a");
             case "unrelated" -> history("b.1", "b");
@@ -82,7 +100,8 @@ class OtherCopyTest {
         };
         other.timestampMs += sameBatches ? 0 : 1;
         other.chunk(0, end);
-        describe(other, start, compactedTo, OffsetRanges.of(lostEnd - 1, lostEnd).within(0, end));
+        describe(
+                other, start, compactedTo, OffsetRanges.of(lostEnd - 1, lostEnd).within(0, end));
 
         assertThat(covers(other)).isEqualTo(expected);
     }

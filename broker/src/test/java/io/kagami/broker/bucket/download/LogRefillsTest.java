@@ -47,11 +47,14 @@ class LogRefillsTest {
     private final MemoryStore store = new MemoryStore();
     private final List<ChunkRef> chunks = new ArrayList<>();
 
-    @AutoClose private final LogRefills refills = new LogRefills(store);
+    @AutoClose
+    private final LogRefills refills = new LogRefills(store);
 
-    @TempDir Path directory;
+    @TempDir
+    Path directory;
 
-    @AutoClose private HostedReplica replica;
+    @AutoClose
+    private HostedReplica replica;
 
     private void chunk(long from, long to, ByteBuffer... batches) throws BucketException {
         ByteBuffer all = ByteBuffer.allocate(1024);
@@ -65,14 +68,29 @@ class LogRefillsTest {
         replica.apply(new BucketRecord.TargetSet(0, new BucketState.Target("file:/b", "p", 1, List.of())));
         long round = replica.cluster.state().index();
         store.put(new PointKey("p", round, 1, 1, true).path(), List.of());
-        BucketHead head = new BucketHead(0, 1, 0, 10, new ChunkList(List.of(), chunks), Optional.empty(), 0,
-                new BucketHead.Facts(-1, 0, removedEnd, LastBatch.among(batch(8, 2, 1)), OffsetRanges.NONE, BucketHead.Facts.NONE.surplus()));
+        BucketHead head = new BucketHead(
+                0,
+                1,
+                0,
+                10,
+                new ChunkList(List.of(), chunks),
+                Optional.empty(),
+                0,
+                new BucketHead.Facts(
+                        -1,
+                        0,
+                        removedEnd,
+                        LastBatch.among(batch(8, 2, 1)),
+                        OffsetRanges.NONE,
+                        BucketHead.Facts.NONE.surplus()));
         replica.apply(new BucketRecord.HeadsCommitted(round, List.of(new HeadUpdate(PARTITION, EPOCH, head, round))));
         replica.table.refillWith(refills);
         replica.cluster.changeIsr(2);
         replica.fence(2);
         replica.apply(new ReplicationChange.LeadersElected(true, List.of(PARTITION)));
-        Awaitility.await().pollInterval(Duration.ofMillis(2)).until(() -> replica.replica().tenure() != Partition.NOT_LEADER);
+        Awaitility.await()
+                .pollInterval(Duration.ofMillis(2))
+                .until(() -> replica.replica().tenure() != Partition.NOT_LEADER);
     }
 
     @ParameterizedTest
@@ -86,7 +104,8 @@ class LogRefillsTest {
         "compacted, 6, -1, 0 2 4 6 8",
         "compacted, 7, -1, 4 6 8"
     })
-    void theLogIsContinuedOrReplacedOnlyByWhatIsReadableAndNotOlder(String copy, long removedEnd, int lostChunk, String baseOffsets) throws IOException {
+    void theLogIsContinuedOrReplacedOnlyByWhatIsReadableAndNotOlder(
+            String copy, long removedEnd, int lostChunk, String baseOffsets) throws IOException {
         replica = new HostedReplica(directory, HostedReplica.PLAIN, null, 2, 1);
         replica.apply(new TopicRecord.LeaderEpochRaised(PARTITION.topicId(), 0, EPOCH));
         if (copy.equals("other")) {
@@ -110,7 +129,8 @@ class LogRefillsTest {
 
         LogView view = replica.replica().view();
         List<String> found = new ArrayList<>();
-        new LogReader(view, LogReader.Check.ALL, 1).scan(0, view.endOffset(), batch -> found.add(Long.toString(BatchHeader.baseOffset(batch, 0))));
+        new LogReader(view, LogReader.Check.ALL, 1)
+                .scan(0, view.endOffset(), batch -> found.add(Long.toString(BatchHeader.baseOffset(batch, 0))));
         assertThat(found).containsExactly(baseOffsets.split(" "));
     }
 }

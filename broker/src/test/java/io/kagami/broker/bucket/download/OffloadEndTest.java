@@ -32,19 +32,23 @@ import org.junit.jupiter.params.provider.CsvSource;
 class OffloadEndTest {
     @ParameterizedTest
     @CsvSource({"6, 0, true", "7, 0, false", "6, 2, false", "0, 0, false"})
-    void aReplicaIsWholeOnlyWithAllOffloadedOffsetsOnItsDisk(long offloadedEnd, long evictedEnd, boolean whole, @TempDir Path directory) {
+    void aReplicaIsWholeOnlyWithAllOffloadedOffsetsOnItsDisk(
+            long offloadedEnd, long evictedEnd, boolean whole, @TempDir Path directory) {
         TestCluster metadata = TestCluster.of(1).withTopic("t", 1, 1);
         metadata.apply(new BucketRecord.TargetSet(0, new BucketState.Target("file:/b", "p", 1, List.of())));
         long round = metadata.state().index();
-        ChunkList chunks = new ChunkList(List.of(), List.of(new ChunkRef(new ObjectRef(new ObjectKey("p", round, 1), 1, 1), 0, 9, 0)));
+        ChunkList chunks = new ChunkList(
+                List.of(), List.of(new ChunkRef(new ObjectRef(new ObjectKey("p", round, 1), 1, 1), 0, 9, 0)));
         BucketHead head = new BucketHead(0, 1, 0, 9, chunks, Optional.empty(), 0, BucketHead.Facts.NONE, offloadedEnd);
         metadata.apply(new BucketRecord.HeadsCommitted(round, List.of(new HeadUpdate(PARTITION, 0, head, round))));
 
-        try (LogDirectory logs = FileLogDirectory.open(directory, name -> HostedReplica.PLAIN, InstantSource.system())) {
+        try (LogDirectory logs =
+                FileLogDirectory.open(directory, name -> HostedReplica.PLAIN, InstantSource.system())) {
             PartitionLog log = logs.create(new LogName("t", 0), new UUID(1, 1), HostedReplica.PLAIN);
             LongStream.of(0, 2, 4).forEach(offset -> log.appendMirrored(HostedReplica.batch(offset, 2, 0)));
             log.evictBelow(evictedEnd);
-            OffloadEnd end = new OffloadEnd(metadata.asImageSource(), null, () -> List.of(new Downloadable(PARTITION, log, Runnable::run)));
+            OffloadEnd end = new OffloadEnd(
+                    metadata.asImageSource(), null, () -> List.of(new Downloadable(PARTITION, log, Runnable::run)));
 
             assertThat(end.whole(List.of(PARTITION))).isCompletedWithValue(whole ? List.of(PARTITION) : List.of());
         }

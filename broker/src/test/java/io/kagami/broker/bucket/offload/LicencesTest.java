@@ -24,13 +24,28 @@ class LicencesTest {
     private final Licences licences = new Licences(URL);
 
     private static BucketState state(String url, String prefix, Outcome outcome, BucketHead head, Notice... causes) {
-        return new BucketState(new BucketState.Target(url, prefix, 0, List.of()),
-                new BucketState.Progress(20, 1, outcome, 0, List.of(causes), 10, 0), 0, Map.of(PARTITION, head), List.of(), Optional.empty(), true);
+        return new BucketState(
+                new BucketState.Target(url, prefix, 0, List.of()),
+                new BucketState.Progress(20, 1, outcome, 0, List.of(causes), 10, 0),
+                0,
+                Map.of(PARTITION, head),
+                List.of(),
+                Optional.empty(),
+                true);
     }
 
     private static BucketHead head(long revision, long generation, long offloadedEnd) {
         ChunkRef chunk = new ChunkRef(new ObjectRef(new ObjectKey("p", 1, 1), 1, 1), 5, 40, 0);
-        return new BucketHead(revision, generation, 5, 40, new ChunkList(List.of(), List.of(chunk)), Optional.empty(), 0, BucketHead.Facts.NONE, offloadedEnd);
+        return new BucketHead(
+                revision,
+                generation,
+                5,
+                40,
+                new ChunkList(List.of(), List.of(chunk)),
+                Optional.empty(),
+                0,
+                BucketHead.Facts.NONE,
+                offloadedEnd);
     }
 
     @ParameterizedTest
@@ -43,7 +58,14 @@ class LicencesTest {
         "file:/other,  p, 21, 1, 30, 5,  0",
         "file:/bucket, p, 21, 1, 30, 4,  0"
     })
-    void onlyWhatAStoredPointAndTheCurrentHeadBothHaveMayBeEvicted(String url, String prefix, long revision, long generation, long offloadedEnd, long logStart, long expected) {
+    void onlyWhatAStoredPointAndTheCurrentHeadBothHaveMayBeEvicted(
+            String url,
+            String prefix,
+            long revision,
+            long generation,
+            long offloadedEnd,
+            long logStart,
+            long expected) {
         licences.follow(state(URL, "p", Outcome.COMPLETE, head(9, 1, 20)));
 
         for (Outcome outcome : List.of(Outcome.RUNNING, Outcome.FAILED)) {

@@ -43,12 +43,22 @@ class EarlierBackupsTest {
         "64, 201, 7, true",
         " 1, 136, 8, true"
     })
-    void aPrefixWithAnUnclaimedPointIsShared(int claims, long round, long nonce, boolean shared) throws BucketException {
-        BucketState bucket = new BucketState(new BucketState.Target("file:/b", "p", 0, List.of()),
-                new BucketState.Progress(210, 1, Outcome.RUNNING, 0, List.of(), 200, 0), 0, Map.of(),
-                LongStream.rangeClosed(201 - claims, 200).mapToObj(each -> new Claim(each, 7)).toList(), Optional.empty(), false);
+    void aPrefixWithAnUnclaimedPointIsShared(int claims, long round, long nonce, boolean shared)
+            throws BucketException {
+        BucketState bucket = new BucketState(
+                new BucketState.Target("file:/b", "p", 0, List.of()),
+                new BucketState.Progress(210, 1, Outcome.RUNNING, 0, List.of(), 200, 0),
+                0,
+                Map.of(),
+                LongStream.rangeClosed(201 - claims, 200)
+                        .mapToObj(each -> new Claim(each, 7))
+                        .toList(),
+                Optional.empty(),
+                false);
         store.put(new PointKey("p", 199, 1, 7, true).path(), List.of());
-        assertThat(Ownership.of(store, bucket, 0).lost()).as("without the last point").isPresent();
+        assertThat(Ownership.of(store, bucket, 0).lost())
+                .as("without the last point")
+                .isPresent();
 
         store.objects.clear();
         store.put(new PointKey("p", 200, 1, 7, true).path(), List.of());
@@ -65,25 +75,30 @@ class EarlierBackupsTest {
         "c.1, __consumer_offsets, nothing, false",
         "cc.1, t, nothing, false"
     })
-    void anEmptyClusterUnderTheOldIdHasLostTheOldOnesTopics(String prefix, String topic, String shared, boolean lost) throws BucketException {
+    void anEmptyClusterUnderTheOldIdHasLostTheOldOnesTopics(String prefix, String topic, String shared, boolean lost)
+            throws BucketException {
         StoredHistory old = new StoredHistory(store, prefix);
         old.state = cluster(1).withTopic(topic, 1, 1).state();
         PointKey last = old.run(2, true);
         TestCluster now = cluster(shared.equals("node") ? 1 : 0);
         if (shared.equals("topic")) {
-            now.apply(new TopicRecord.TopicCreated(topic, TestCluster.PARTITION.topicId(), List.of(0), Map.of(), null, Uuid.ZERO_UUID));
+            now.apply(new TopicRecord.TopicCreated(
+                    topic, TestCluster.PARTITION.topicId(), List.of(0), Map.of(), null, Uuid.ZERO_UUID));
         }
 
-        assertThat(LostCluster.of(new Points(store), now.state())).isEqualTo(Optional.of(last).filter(any -> lost));
+        assertThat(LostCluster.of(new Points(store), now.state()))
+                .isEqualTo(Optional.of(last).filter(any -> lost));
     }
 
     @ParameterizedTest
     @CsvSource({"c.2, 0, true", "c.2, -1, false", "c.1, 0, false"})
-    void anUnreadablePointCountsAsLostIfItPrecedesTheOwnPrefix(String ownPrefix, long laterMs, boolean lost) throws BucketException {
+    void anUnreadablePointCountsAsLostIfItPrecedesTheOwnPrefix(String ownPrefix, long laterMs, boolean lost)
+            throws BucketException {
         PointKey key = new PointKey("c.1", 1, 1_000, 7, true);
         store.put(key.path(), List.of(ByteBuffer.allocate(100)));
         TestCluster now = cluster(1);
-        now.apply(new BucketRecord.TargetSet(0, new BucketState.Target("file:/b", ownPrefix, key.timeMs() + laterMs, List.of())));
+        now.apply(new BucketRecord.TargetSet(
+                0, new BucketState.Target("file:/b", ownPrefix, key.timeMs() + laterMs, List.of())));
 
         assertThat(LostCluster.of(new Points(store), now.state()).isPresent()).isEqualTo(lost);
     }

@@ -89,10 +89,7 @@ class ElectionsTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
             # steps | leader, replicas, ISR, ELR, last known ELR
             fence 1 | 2 [1, 2, 3] [2, 3] [] []
             fence 1 2 | 3 [1, 2, 3] [3] [2] []
@@ -142,10 +139,7 @@ class ElectionsTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
             # steps | leader, lost replicas
             # Replica 1 ends with an uncommitted record of a later epoch, and the last leader has lost its disk.
             fence 1 2 3; crash 2; LOST 2; crash 3; restart 1; end 2 -1 0; end 3 1 6 1 0; end 1 2 6 2 5 1 0 | 3 [2]
@@ -193,10 +187,7 @@ class ElectionsTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
             # steps | down, offline
             fence 1 2 3 | [2, 3] []
             fence 1; OFFLINE 2; crash 3; end 3 0 9 | [] [2]
@@ -210,10 +201,7 @@ class ElectionsTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
             # steps | down, offline, behind
             fence 2; OFFLINE 3 | [2] [3] []
             crash 2; LOST 3 | [] [] [2, 3]
@@ -307,10 +295,7 @@ class ElectionsTest {
 
     /** Nodes of all releases must elect the same leader from the same records. */
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
             # metadata version | steps | leader
             4 | fence 1 2 3; crash 3 | -1
             4 | min-isr 1; fence 1 2 3; crash 3 | 3
@@ -333,10 +318,7 @@ class ElectionsTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
             # steps | leader epoch | elected epoch | partition epoch
             preferred | 0 | 0 | 0
             fence 3 | 0 | 0 | 1
@@ -454,10 +436,7 @@ class ElectionsTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
     # steps | replicas
     fence 2 3; reassign 2 3 4; reassign | [2, 3, 1]
     fence 2 3; reassign 2 3 4; isr 1 4; fence 4; reassign | [2, 3, 1, 4]

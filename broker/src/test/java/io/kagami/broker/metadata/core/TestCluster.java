@@ -52,10 +52,11 @@ public final class TestCluster {
 
     /** For code that only reads the current image. */
     public Cluster asImageSource() {
-        return (Cluster) Proxy.newProxyInstance(Cluster.class.getClassLoader(), new Class<?>[] {Cluster.class}, (self, method, arguments) -> {
-            assertThat(method.getName()).isEqualTo("image");
-            return state;
-        });
+        return (Cluster) Proxy.newProxyInstance(
+                Cluster.class.getClassLoader(), new Class<?>[] {Cluster.class}, (self, method, arguments) -> {
+                    assertThat(method.getName()).isEqualTo("image");
+                    return state;
+                });
     }
 
     public PartitionImage partition() {

@@ -25,7 +25,10 @@ class BrokerReportsTest {
     private final TestCluster cluster = TestCluster.of(3);
 
     private Optional<ReplicationChange> next(LogEnd end, Failure unreported, long truncatedIndex) {
-        return BrokerReports.next(cluster.state(), cluster.state().brokers().node(2).orElseThrow(), List.of(new LocalReplica(PARTITION, end, unreported, truncatedIndex, null)));
+        return BrokerReports.next(
+                cluster.state(),
+                cluster.state().brokers().node(2).orElseThrow(),
+                List.of(new LocalReplica(PARTITION, end, unreported, truncatedIndex, null)));
     }
 
     private ReplicationChange.ReplicasFailed failed(Failure failure) {
@@ -35,7 +38,8 @@ class BrokerReportsTest {
     /** Returns the index of the truncation that empties each new replica. */
     private long createMirrorTopic() {
         cluster.apply(new MirrorRecord.MirrorCreated("m", Map.of()));
-        cluster.apply(new TopicRecord.TopicCreated("t", PARTITION.topicId(), List.of(0), Map.of(), "m", PARTITION.topicId(), List.of(List.of(1, 2))));
+        cluster.apply(new TopicRecord.TopicCreated(
+                "t", PARTITION.topicId(), List.of(0), Map.of(), "m", PARTITION.topicId(), List.of(List.of(1, 2))));
         return cluster.state().index();
     }
 
@@ -45,7 +49,9 @@ class BrokerReportsTest {
         assertThat(next(END, null, index - 1)).isEmpty();
         cluster.fence(2);
 
-        assertThat(next(END, null, index)).contains(new ReplicationChange.TruncationsApplied(2, cluster.epoch(2), List.of(new ReplicationChange.AppliedTruncation(PARTITION, index))));
+        assertThat(next(END, null, index))
+                .contains(new ReplicationChange.TruncationsApplied(
+                        2, cluster.epoch(2), List.of(new ReplicationChange.AppliedTruncation(PARTITION, index))));
         assertThat(next(END, Failure.RECOVERED, index)).contains(failed(Failure.RECOVERED));
     }
 
@@ -80,6 +86,7 @@ class BrokerReportsTest {
             default -> cluster.withTopic("t", 1, 1, 2);
         }
 
-        assertThat(BrokerReports.losses(cluster.state(), 2, cluster.epoch(2), List.of(PARTITION))).isEqualTo(reported ? List.of(failed(Failure.LOST)) : List.of());
+        assertThat(BrokerReports.losses(cluster.state(), 2, cluster.epoch(2), List.of(PARTITION)))
+                .isEqualTo(reported ? List.of(failed(Failure.LOST)) : List.of());
     }
 }

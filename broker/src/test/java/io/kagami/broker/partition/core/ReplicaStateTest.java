@@ -375,7 +375,11 @@ class ReplicaStateTest {
         for (long offset = 3; offset <= 7; offset++) {
             successor.onFetch(new FollowerFetch(3, cluster.epoch(3), 1, offset, 0, false), nowMs);
 
-            assertThat(successor.isrChange(cluster.state().brokers(), 0, nowMs, LAG_MAX_MS).isPresent()).as("at %d", offset).isEqualTo(offset == 7);
+            assertThat(successor
+                            .isrChange(cluster.state().brokers(), 0, nowMs, LAG_MAX_MS)
+                            .isPresent())
+                    .as("at %d", offset)
+                    .isEqualTo(offset == 7);
         }
     }
 

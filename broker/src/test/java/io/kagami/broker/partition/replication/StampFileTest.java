@@ -30,7 +30,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class StampFileTest {
     private static final Uuid STAMPED = new Uuid(4, 4);
 
-    @TempDir Path directory;
+    @TempDir
+    Path directory;
 
     @BeforeEach
     void createLog() {
@@ -51,17 +52,22 @@ class StampFileTest {
         "2, false, ,    false",
         "1, false, 99,  false"
     })
-    void logsFromBeforeARecoveryAreRefusedUnlessTheyAreASurvivors(int node, boolean knownDirectory, Long stamp, boolean refused) throws IOException {
+    void logsFromBeforeARecoveryAreRefusedUnlessTheyAreASurvivors(
+            int node, boolean knownDirectory, Long stamp, boolean refused) throws IOException {
         TestCluster cluster = TestCluster.of(3);
         cluster.apply(new ReplicationChange.DirectoriesStamped(2, cluster.epoch(2), Map.of(STAMPED, 5L), 0));
-        ClusterImage recovered = new Recovery(cluster.state(), 1, Set.of(1, 2), id -> Recovery.Copy.COMPLETE).result(100, new Uuid(5, 5), 0);
+        ClusterImage recovered = new Recovery(cluster.state(), 1, Set.of(1, 2), id -> Recovery.Copy.COMPLETE)
+                .result(100, new Uuid(5, 5), 0);
         StampFile file = new StampFile(new FileDisk(), "cluster", node);
         if (stamp != null) {
             file.write(directory, new DirectoryStamp(knownDirectory ? STAMPED : new Uuid(6, 6), stamp));
         }
 
         file.refuseRemovedByRecovery(List.of(directory), cluster.state());
-        assertThat(catchThrowable(() -> file.refuseRemovedByRecovery(List.of(directory), recovered)) instanceof IOException).isEqualTo(refused);
+        assertThat(
+                        catchThrowable(() -> file.refuseRemovedByRecovery(List.of(directory), recovered))
+                                instanceof IOException)
+                .isEqualTo(refused);
     }
 
     @Test
@@ -71,6 +77,7 @@ class StampFileTest {
         owner.write(directory, new DirectoryStamp(STAMPED, 1));
         owner.write(empty, new DirectoryStamp(STAMPED, 1));
 
-        assertThat(List.of(other.isForeign(directory), owner.isForeign(directory), other.isForeign(empty))).containsExactly(true, false, false);
+        assertThat(List.of(other.isForeign(directory), owner.isForeign(directory), other.isForeign(empty)))
+                .containsExactly(true, false, false);
     }
 }

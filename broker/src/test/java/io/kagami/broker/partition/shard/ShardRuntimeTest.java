@@ -36,15 +36,19 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs a shard whose state is the list of its records' offsets. Its log begins with the offsets 0 to 5. */
 class ShardRuntimeTest {
-    @AutoClose private final CoordinatorTimerLoop timers = new CoordinatorTimerLoop();
+    @AutoClose
+    private final CoordinatorTimerLoop timers = new CoordinatorTimerLoop();
 
     private final Semaphore loads = new Semaphore(0);
 
-    @TempDir Path directory;
+    @TempDir
+    Path directory;
 
-    @AutoClose private HostedReplica replica;
+    @AutoClose
+    private HostedReplica replica;
 
-    private record Written(long token, Object body, List<ByteBuffer> batches) implements ShardOutcome, ShardOutcome.Reply {
+    private record Written(long token, Object body, List<ByteBuffer> batches)
+            implements ShardOutcome, ShardOutcome.Reply {
         @Override
         public boolean writes() {
             return !batches.isEmpty();
@@ -108,7 +112,12 @@ class ShardRuntimeTest {
 
     private final class Running extends ShardRuntime<Offsets, Written> {
         Running() {
-            super(replica.replica(), replica.replica().tenure(), new CoordinatorMemory(1 << 20, () -> 0), TestNodes.clocks(InstantSource.system()), timers);
+            super(
+                    replica.replica(),
+                    replica.replica().tenure(),
+                    new CoordinatorMemory(1 << 20, () -> 0),
+                    TestNodes.clocks(InstantSource.system()),
+                    timers);
         }
 
         @Override
@@ -123,7 +132,9 @@ class ShardRuntimeTest {
 
         @Override
         protected List<Supplier<ByteBuffer>> batches(Written outcome, long nowMs) {
-            return outcome.batches().stream().<Supplier<ByteBuffer>>map(batch -> () -> batch).toList();
+            return outcome.batches().stream()
+                    .<Supplier<ByteBuffer>>map(batch -> () -> batch)
+                    .toList();
         }
 
         @Override
@@ -145,12 +156,16 @@ class ShardRuntimeTest {
 
         /** What follows the first six records. */
         CompletableFuture<String> added() {
-            return read(String.class, shard -> String.join(", ", shard.seen.subList(6, shard.seen.size()))).toCompletableFuture();
+            return read(String.class, shard -> String.join(", ", shard.seen.subList(6, shard.seen.size())))
+                    .toCompletableFuture();
         }
     }
 
     private static ByteBuffer record(int sequence) {
-        return new BatchBuilder(Codec.NONE).producer(1, (short) 0, sequence).append(1, new byte[1], new byte[1]).build();
+        return new BatchBuilder(Codec.NONE)
+                .producer(1, (short) 0, sequence)
+                .append(1, new byte[1], new byte[1])
+                .build();
     }
 
     private void awaitLoad() throws InterruptedException {
@@ -227,7 +242,10 @@ class ShardRuntimeTest {
             throw new IllegalStateException("a bug");
         });
 
-        assertThat(failed.exceptionally(ShardUnavailable::errorOf).toCompletableFuture().join()).isEqualTo(Errors.UNKNOWN_SERVER_ERROR);
+        assertThat(failed.exceptionally(ShardUnavailable::errorOf)
+                        .toCompletableFuture()
+                        .join())
+                .isEqualTo(Errors.UNKNOWN_SERVER_ERROR);
         awaitLoad();
         assertThat(shard.added().join()).isEmpty();
     }

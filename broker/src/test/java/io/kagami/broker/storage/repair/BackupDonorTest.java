@@ -39,7 +39,12 @@ class BackupDonorTest {
         public CompletableFuture<Donor.Chunk> read(PartitionId partition, BucketHead head, long from) {
             long base = from - from % 2;
             ByteBuffer batch = base == otherOffset
-                    ? new BatchBuilder(Codec.NONE).baseOffset(base).leaderEpoch(0).append(1, new byte[1], new byte[9]).append(1, new byte[1], new byte[9]).build()
+                    ? new BatchBuilder(Codec.NONE)
+                            .baseOffset(base)
+                            .leaderEpoch(0)
+                            .append(1, new byte[1], new byte[9])
+                            .append(1, new byte[1], new byte[9])
+                            .build()
                     : batch(base, 2, 0);
             return outageMs > 0
                     ? CompletableFuture.failedFuture(new TimeoutException())
@@ -58,15 +63,34 @@ class BackupDonorTest {
         "nothing, -1, 120000, omitted",
         "stop,    -1, 1,      omitted"
     })
-    void onlyACurrentCopyThatAgreesWithTheLogDonatesAndNoFailoverAwaitsIt(String change, long otherOffset, long outageMs, String expected, @TempDir Path directory) throws Donor.Unavailable {
+    void onlyACurrentCopyThatAgreesWithTheLogDonatesAndNoFailoverAwaitsIt(
+            String change, long otherOffset, long outageMs, String expected, @TempDir Path directory)
+            throws Donor.Unavailable {
         try (HostedReplica replica = new HostedReplica(directory, HostedReplica.PLAIN, "m", 1)) {
             replica.apply(new BucketRecord.TargetSet(0, new BucketState.Target("file:/b", "p", 1, List.of())));
             long round = replica.cluster.state().index();
-            BiConsumer<Long, Long> commit = (revision, generation) -> replica.apply(new BucketRecord.HeadsCommitted(round, List.of(
-                    new HeadUpdate(PARTITION, 0, new BucketHead(revision, generation, 0, 6, ChunkList.EMPTY, Optional.empty(), 0, BucketHead.Facts.NONE), round))));
+            BiConsumer<Long, Long> commit = (revision, generation) -> replica.apply(new BucketRecord.HeadsCommitted(
+                    round,
+                    List.of(new HeadUpdate(
+                            PARTITION,
+                            0,
+                            new BucketHead(
+                                    revision,
+                                    generation,
+                                    0,
+                                    6,
+                                    ChunkList.EMPTY,
+                                    Optional.empty(),
+                                    0,
+                                    BucketHead.Facts.NONE),
+                            round))));
             commit.accept(0L, 1L);
             AtomicBoolean omitted = new AtomicBoolean();
-            Donor donor = new BackupDonor(replica.cluster.asImageSource(), new Copy(otherOffset, outageMs), replica.replica(), () -> omitted.set(true));
+            Donor donor = new BackupDonor(
+                    replica.cluster.asImageSource(),
+                    new Copy(otherOffset, outageMs),
+                    replica.replica(),
+                    () -> omitted.set(true));
             switch (change) {
                 case "epoch" -> replica.cluster.apply(new TopicRecord.LeaderEpochRaised(PARTITION.topicId(), 0, 1));
                 case "head" -> commit.accept(round + 1, 2L);

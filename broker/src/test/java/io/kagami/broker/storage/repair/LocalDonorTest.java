@@ -31,21 +31,30 @@ class LocalDonorTest {
         "lost,    0, 2, FENCED_LEADER_EPOCH",
         "other,   0, 2, REPLICA_NOT_AVAILABLE"
     })
-    void aReplicaDonatesOnlyWhatItHasOfThisTopicInThisEpoch(String state, int leaderEpoch, long from, String expected, @TempDir Path directory) {
+    void aReplicaDonatesOnlyWhatItHasOfThisTopicInThisEpoch(
+            String state, int leaderEpoch, long from, String expected, @TempDir Path directory) {
         try (HostedReplica donor = new HostedReplica(directory, HostedReplica.PLAIN, null, 2, 1)) {
             errorOf(donor.replica().replicate(donor.response(ByteBuffer.allocate(0), 4, 2)));
             if (state.equals("raising")) {
                 errorOf(donor.replica().leaderEpoch(1));
             } else if (state.equals("lost")) {
-                donor.apply(new ReplicationChange.ReplicasFailed(1, donor.cluster.epoch(1), ReplicationChange.Failure.LOST, List.of(PARTITION)));
+                donor.apply(new ReplicationChange.ReplicasFailed(
+                        1, donor.cluster.epoch(1), ReplicationChange.Failure.LOST, List.of(PARTITION)));
             }
             Uuid topicId = state.equals("other") ? new Uuid(7, 7) : PARTITION.topicId();
 
             assertThat(new LocalDonor(donor.table, Runnable::run)
                             .read(new RepairCalls.Range("t", topicId, 0, leaderEpoch, from, 6))
-                            .thenApply(chunk -> chunk.equals(Donor.Chunk.NONE) ? "none"
-                                    : (chunk.batches().hasRemaining() ? BatchHeader.baseOffset(chunk.batches(), chunk.batches().position()) : "none") + " of " + chunk.committedEnd() + " committed")
-                            .exceptionally(failure -> Errors.forCode(Refused.codeOf(Causes.of(failure))).name()))
+                            .thenApply(chunk -> chunk.equals(Donor.Chunk.NONE)
+                                    ? "none"
+                                    : (chunk.batches().hasRemaining()
+                                                    ? BatchHeader.baseOffset(
+                                                            chunk.batches(),
+                                                            chunk.batches().position())
+                                                    : "none")
+                                            + " of " + chunk.committedEnd() + " committed")
+                            .exceptionally(failure -> Errors.forCode(Refused.codeOf(Causes.of(failure)))
+                                    .name()))
                     .isCompletedWithValue(expected);
         }
     }

@@ -15,7 +15,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Each segment has one batch of two records. A name ending in {@code !} is a segment with a flipped bit, and {@code ~} a torn one. */
 class LogEvidenceTest {
-    @TempDir Path directory;
+    @TempDir
+    Path directory;
 
     private void create(String files) throws IOException {
         for (String file : files.split(" ", -1)) {
@@ -45,10 +46,12 @@ class LogEvidenceTest {
         "2.snapshot,                      true,  0, 0, true",
         "0.timeindex,                     true,  0, 0, true"
     })
-    void aSegmentIsMissingIfAnotherFileOrACheckpointTellsOfIt(String files, boolean clean, long recoveryPoint, long start, boolean missing) throws IOException {
+    void aSegmentIsMissingIfAnotherFileOrACheckpointTellsOfIt(
+            String files, boolean clean, long recoveryPoint, long start, boolean missing) throws IOException {
         create(files);
 
-        assertThat(new LogEvidence(new FileDisk(), directory, clean, recoveryPoint, start).missing() != null).isEqualTo(missing);
+        assertThat(new LogEvidence(new FileDisk(), directory, clean, recoveryPoint, start).missing() != null)
+                .isEqualTo(missing);
     }
 
     @ParameterizedTest
@@ -60,9 +63,11 @@ class LogEvidenceTest {
         "0.log! 2.log 4.log 6.log,    2, 6",
         "0.log 0.log.swap 2.log,      1, 1"
     })
-    void theRecoveryPointPassesOnlyWholeSealedSegments(String files, long recoveryPoint, long expected) throws IOException {
+    void theRecoveryPointPassesOnlyWholeSealedSegments(String files, long recoveryPoint, long expected)
+            throws IOException {
         create(files);
 
-        assertThat(new TailCheck(new FileDisk(), directory).wholeUpTo(recoveryPoint)).isEqualTo(expected);
+        assertThat(new TailCheck(new FileDisk(), directory).wholeUpTo(recoveryPoint))
+                .isEqualTo(expected);
     }
 }

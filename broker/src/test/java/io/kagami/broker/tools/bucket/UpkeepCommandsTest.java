@@ -499,7 +499,10 @@ class UpkeepCommandsTest {
         Points points = new Points(store);
         run(2, "pin " + name);
         run(2, "pin latest");
-        points.pinHeads(name, BucketState.inheriting(new BucketState.Target("", "a.1", 0, List.of()), Map.of(), 1_000), Map.of(StoredHistory.PARTITION, history.head));
+        points.pinHeads(
+                name,
+                BucketState.inheriting(new BucketState.Target("", "a.1", 0, List.of()), Map.of(), 1_000),
+                Map.of(StoredHistory.PARTITION, history.head));
 
         run(1, "pin " + name + " --off");
         assertThat(points.pinsNamed(name)).hasSize(2);

@@ -337,12 +337,14 @@ class RecoverCommandTest {
         stop(2);
         Files.move(data(2).resolve("apart-0"), dir.resolve("lost-log"));
         start(2);
-        Awaitility.await().atMost(SOON).untilAsserted(() -> assertThat(ledger(null))
-                .extracting(
-                        entry -> entry.get("kind"),
-                        entry -> entry.get("topic"),
-                        entry -> (Long) entry.get("timeMs") > 0)
-                .containsExactly(tuple("QUORUM_RECOVERED", "", true), tuple("LOG_LOST", "apart", true)));
+        Awaitility.await()
+                .atMost(SOON)
+                .untilAsserted(() -> assertThat(ledger(null))
+                        .extracting(
+                                entry -> entry.get("kind"),
+                                entry -> entry.get("topic"),
+                                entry -> (Long) entry.get("timeMs") > 0)
+                        .containsExactly(tuple("QUORUM_RECOVERED", "", true), tuple("LOG_LOST", "apart", true)));
     }
 
     @Test

@@ -52,7 +52,9 @@ final class StepAudit {
         hooks.watch(Probe.HIGH_WATERMARK, (state, none) -> checkIsr((ReplicaState) state));
         hooks.watch(Probe.ISR_PROPOSAL, (state, proposal) -> checkIsr((ReplicaState) state));
         hooks.watch(Probe.FOLLOWER_APPEND, (writes, none) -> appending.add(BrokerAccess.replicaOf(writes)));
-        hooks.watch(Probe.LEADER_RESPONSE, (replica, applied) -> onResponse((Replica) replica, (CompletionStage<?>) applied));
+        hooks.watch(
+                Probe.LEADER_RESPONSE,
+                (replica, applied) -> onResponse((Replica) replica, (CompletionStage<?>) applied));
         hooks.watch(Probe.LOG_CHANGE, (log, none) -> checkProducersEnd((PartitionLog) log));
         hooks.watch(Probe.TRUNCATION, (log, none) -> checkProducers((PartitionLog) log));
         hooks.watch(
@@ -95,11 +97,12 @@ final class StepAudit {
         if (appending.remove(follower) && OwnTopics.reserved(follower.topic())) {
             int epoch = follower.leaderEpoch();
             long endOffset = follower.view().endOffset();
-            running().ifPresent(node -> applied.thenRun(() -> {
-                if (follower.leaderEpoch() == epoch && follower.view().endOffset() == endOffset) {
-                    requireFlushed(node, follower);
-                }
-            }));
+            running()
+                    .ifPresent(node -> applied.thenRun(() -> {
+                        if (follower.leaderEpoch() == epoch && follower.view().endOffset() == endOffset) {
+                            requireFlushed(node, follower);
+                        }
+                    }));
         }
     }
 

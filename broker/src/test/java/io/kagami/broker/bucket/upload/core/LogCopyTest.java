@@ -19,7 +19,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The head has one chunk with the offsets 0 to 9, and the log ends at 30. */
 class LogCopyTest {
     private static final long ROUND = 7;
-    private static final BucketHead HEAD = new BucketHead(1, 1, 0, 10, new ChunkList(List.of(), List.of(chunk(0, 10))), Optional.empty(), 0, BucketHead.Facts.NONE);
+    private static final BucketHead HEAD = new BucketHead(
+            1, 1, 0, 10, new ChunkList(List.of(), List.of(chunk(0, 10))), Optional.empty(), 0, BucketHead.Facts.NONE);
 
     private final LogCopy copy = new LogCopy(HEAD, HEAD);
 
@@ -28,7 +29,11 @@ class LogCopyTest {
     }
 
     private void plan(long removedEnd, long revision, long floor) {
-        copy.plan(new LogState(0, 0, 30, 100, -1, true, 0, new Removals(removedEnd, revision), OffsetRanges.NONE), "p", floor, 1);
+        copy.plan(
+                new LogState(0, 0, 30, 100, -1, true, 0, new Removals(removedEnd, revision), OffsetRanges.NONE),
+                "p",
+                floor,
+                1);
     }
 
     private LogCopy.Order next() {
@@ -53,7 +58,8 @@ class LogCopyTest {
 
     @ParameterizedTest
     @CsvSource({"20, 1, 7, 15", "20, 1, 8, 0", "15, 2, 7, 15", "16, 2, 7, 0"})
-    void aRenewalBeginsAgainIfItMissesARemovalOrItsChunksMayBeCollected(long removedEnd, long revision, long floor, long from) {
+    void aRenewalBeginsAgainIfItMissesARemovalOrItsChunksMayBeCollected(
+            long removedEnd, long revision, long floor, long from) {
         plan(12, 1, 0);
         storeUpTo(15);
 

@@ -32,7 +32,9 @@ class DamagedTailTest {
             Replica follower = replicas.replica(FOLLOWER);
             assertThat(follower.view().intactEndOffset()).isLessThan(2);
             PartitionImage leaderless = PartitionImage.created(List.of(), 0);
-            assertThat(BrokerReports.LocalReplica.of(follower.id(), FOLLOWER, leaderless, follower.view(), 0, null, -1).end().offset())
+            assertThat(BrokerReports.LocalReplica.of(follower.id(), FOLLOWER, leaderless, follower.view(), 0, null, -1)
+                            .end()
+                            .offset())
                     .as("what an election compares")
                     .isEqualTo(follower.view().intactEndOffset());
             assertThat(follower.dropsDamagedTail(FOLLOWER, follower.leaderEpoch()))

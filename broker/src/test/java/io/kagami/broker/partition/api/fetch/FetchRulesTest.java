@@ -37,7 +37,6 @@ import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
 import org.apache.kafka.common.message.ListOffsetsResponseData;
-import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsPartitionResponse;
 import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -50,15 +49,18 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Who may read and acknowledge what, on a replica with the offsets 0 to 5. */
 class FetchRulesTest {
-    @AutoClose("stop") private final HashedWheelTimer timer = new HashedWheelTimer();
+    @AutoClose("stop")
+    private final HashedWheelTimer timer = new HashedWheelTimer();
 
     private final DiskReads disks = new DiskReads((name, threads) -> ForkJoinPool.commonPool());
     private final Session session = new Session(new InetSocketAddress(0), "PLAINTEXT");
     private final FetchRequestData body = new FetchRequestData();
 
-    @TempDir Path directory;
+    @TempDir
+    Path directory;
 
-    @AutoClose private HostedReplica replica;
+    @AutoClose
+    private HostedReplica replica;
 
     private ReplicationThrottle throttle = ReplicationThrottle.NONE;
 
@@ -93,12 +95,27 @@ class FetchRulesTest {
 
     /** Returns the error, the redirect, the divergence or the number of batches. */
     private String fetch(long offset, int leaderEpoch, int lastEpoch) {
-        body.setTopics(List.of(new FetchTopic().setTopicId(PARTITION.topicId()).setPartitions(List.of(new FetchPartition()
-                .setFetchOffset(offset).setCurrentLeaderEpoch(leaderEpoch).setLastFetchedEpoch(lastEpoch).setLogStartOffset(0).setPartitionMaxBytes(1 << 20)))));
-        FetchHandler handler = new FetchHandler(replica.table, disks, timer, 1 << 20, 10, 1 << 20,
-                listener -> new FetchHandler.Here(1, "h", 1), InstantSource.fixed(Instant.EPOCH), throttle,
+        body.setTopics(List.of(new FetchTopic()
+                .setTopicId(PARTITION.topicId())
+                .setPartitions(List.of(new FetchPartition()
+                        .setFetchOffset(offset)
+                        .setCurrentLeaderEpoch(leaderEpoch)
+                        .setLastFetchedEpoch(lastEpoch)
+                        .setLogStartOffset(0)
+                        .setPartitionMaxBytes(1 << 20)))));
+        FetchHandler handler = new FetchHandler(
+                replica.table,
+                disks,
+                timer,
+                1 << 20,
+                10,
+                1 << 20,
+                listener -> new FetchHandler.Here(1, "h", 1),
+                InstantSource.fixed(Instant.EPOCH),
+                throttle,
                 new RackAwareReader(replica.table, true, 1, 500, new SimpleMeterRegistry()));
-        FetchResponseData response = (FetchResponseData) handler.handle(request(body, 18), session).toCompletableFuture().join();
+        FetchResponseData response = (FetchResponseData)
+                handler.handle(request(body, 18), session).toCompletableFuture().join();
         PartitionData data = response.responses().getFirst().partitions().getFirst();
         int bytes = data.records().sizeInBytes();
         FetchReader.release(data);
@@ -109,7 +126,9 @@ class FetchRulesTest {
         if (data.preferredReadReplica() >= 0) {
             return "ask " + data.preferredReadReplica();
         }
-        return data.divergingEpoch().epoch() >= 0 ? "ends at " + data.divergingEpoch().endOffset() : bytes > 0 ? "records" : "nothing";
+        return data.divergingEpoch().epoch() >= 0
+                ? "ends at " + data.divergingEpoch().endOffset()
+                : bytes > 0 ? "records" : "nothing";
     }
 
     private void asFollower(int id) {
@@ -131,7 +150,8 @@ class FetchRulesTest {
         "broker,       2, 7,  1,  0, ends at 6,                  0",
         "broker,       2, 4,  1,  1, ends at 6,                  0"
     })
-    void onlyAFollowerOfThisEpochWithAPrefixOfTheLogAcknowledges(String sender, int id, long offset, int leaderEpoch, int lastEpoch, String expected, long highWatermark) {
+    void onlyAFollowerOfThisEpochWithAPrefixOfTheLogAcknowledges(
+            String sender, int id, long offset, int leaderEpoch, int lastEpoch, String expected, long highWatermark) {
         lead(0);
         asFollower(id);
         if (!sender.equals("client")) {
@@ -242,7 +262,8 @@ class FetchRulesTest {
         "disk,    a, 2,  0, ask 2",
         "lease,   a, 2,  0, ask 2"
     })
-    void aFollowerServesItsRackOnlyWhileItIsInSyncAndHasItsLease(String change, String rack, long offset, int leaderEpoch, String expected) {
+    void aFollowerServesItsRackOnlyWhileItIsInSyncAndHasItsLease(
+            String change, String rack, long offset, int leaderEpoch, String expected) {
         followWithLease();
         switch (change) {
             case "epoch" -> replica.apply(new TopicRecord.LeaderEpochRaised(PARTITION.topicId(), 0, 1));
@@ -274,20 +295,30 @@ class FetchRulesTest {
     private List<String> listOffsets(int version, long... times) {
         ListOffsetsTopic topic = new ListOffsetsTopic().setName("t");
         LongStream.of(times).forEach(time -> topic.partitions().add(new ListOffsetsPartition().setTimestamp(time)));
-        ListOffsetsResponseData response = (ListOffsetsResponseData) new OffsetsHandler(replica.table, disks, timer, 1 << 20)
-                .listOffsets(request(new ListOffsetsRequestData().setTopics(List.of(topic)), version), session)
-                .toCompletableFuture()
-                .join();
+        ListOffsetsResponseData response =
+                (ListOffsetsResponseData) new OffsetsHandler(replica.table, disks, timer, 1 << 20)
+                        .listOffsets(request(new ListOffsetsRequestData().setTopics(List.of(topic)), version), session)
+                        .toCompletableFuture()
+                        .join();
         return response.topics().getFirst().partitions().stream()
-                .map(each -> each.errorCode() == 0 ? Long.toString(each.offset()) : Errors.forCode(each.errorCode()).name())
+                .map(each -> each.errorCode() == 0
+                        ? Long.toString(each.offset())
+                        : Errors.forCode(each.errorCode()).name())
                 .toList();
     }
 
     @Test
     void offsetsAreListedOnlyBetweenTheLogStartAndTheHighWatermark() {
         lead(6);
-        errorOf(replica.replica().append(new BatchBuilder(Codec.NONE).append(50, null, new byte[1]).append(20, null, new byte[1]).build()));
-        errorOf(replica.replica().append(new BatchBuilder(Codec.NONE).append(40, null, new byte[1]).build()));
+        errorOf(replica.replica()
+                .append(new BatchBuilder(Codec.NONE)
+                        .append(50, null, new byte[1])
+                        .append(20, null, new byte[1])
+                        .build()));
+        errorOf(replica.replica()
+                .append(new BatchBuilder(Codec.NONE)
+                        .append(40, null, new byte[1])
+                        .build()));
         assertThat(listOffsets(10, -1)).containsExactly("6");
         assertThat(listOffsets(10, 30)).containsExactly("-1");
 
