@@ -47,16 +47,18 @@ class VoterRepairTest {
 
     /** Every node is a voter under its current identity, and has the whole history. */
     private void awaitRepair() {
-        cluster.await("three intact voters", () -> cluster.hosts.stream()
-                .allMatch(host -> host.up()
-                        && host.quorum().voter()
-                        && host.quorum().leaderId() >= 0
-                        && host.quorum().learners().isEmpty()
-                        && host.machine.seen.size() == cluster.history.size()
-                        && directories(host.quorum().voters())
-                                .containsAll(cluster.hosts.stream()
-                                        .map(each -> each.node.directoryId())
-                                        .toList())));
+        cluster.await(
+                "three intact voters",
+                () -> cluster.hosts.stream()
+                        .allMatch(host -> host.up()
+                                && host.quorum().voter()
+                                && host.quorum().leaderId() >= 0
+                                && host.quorum().learners().isEmpty()
+                                && host.machine.seen.size() == cluster.history.size()
+                                && directories(host.quorum().voters())
+                                        .containsAll(cluster.hosts.stream()
+                                                .map(each -> each.node.directoryId())
+                                                .toList())));
         assertThat(cluster.awaitLeader().quorum().voters()).hasSize(3);
     }
 
@@ -295,5 +297,19 @@ class VoterRepairTest {
             awaitRepair();
             assertThat(damaged.node.directoryId()).isNotEqualTo(backup.node().directoryId());
         }
+    }
+
+    @Test
+    void aRestartedVoterFollowsNoLeaderThatHasNotVouchedForItsStore() {
+        found();
+        damaged.crash();
+        cluster.block(damaged, leader);
+        damaged.start();
+        cluster.run(3000);
+        commit(leader);
+
+        assertThat(damaged.machine.seen).hasSizeLessThan(2);
+        cluster.reconnect();
+        awaitRepair();
     }
 }
