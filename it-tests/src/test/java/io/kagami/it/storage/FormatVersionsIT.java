@@ -27,6 +27,8 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.quota.ClientQuotaFilter;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Opens data directories of each format version. The README beside the fixtures describes their content. */
 class FormatVersionsIT {
@@ -249,11 +251,9 @@ class FormatVersionsIT {
         try (KagamiProcess source = FormatFixtures.open(9, "source");
                 KagamiProcess kagami = FormatFixtures.emptyNode("format-9-standby")) {
             FormatFixtures.unzip(9, "standby", kagami);
-            FormatFixtures.unzip(9, "bucket", kagami.dir().resolve("bucket"));
+            FormatFixtures.attachBucket(9, kagami);
             assertThat(kagami.data().resolve("payments-0/evicted-range-checkpoint"))
                     .exists();
-            kagami.configure("bucket.url", "file:/proc/self/cwd/bucket");
-            kagami.configure("remote.log.storage.system.enable", "true");
             kagami.start();
             assertContentOfVersion9(kagami, "a", "b", "c", "d");
             FormatFixtures.assertContinues(source, kagami, "dr", "running");
@@ -373,6 +373,40 @@ class FormatVersionsIT {
             FormatFixtures.assertContinues(source, kagami, "dr", "running");
             assertThat(kagami.states("dr"))
                     .isEqualTo(Map.of("running-0", "MIRRORING", "paused-0", "PAUSED", "stopped-0", "STOPPED"));
+        }
+    }
+
+    /** The other tests show that a start without a crash finds the right content. */
+    @ParameterizedTest
+    @FullTier
+    @CsvSource({
+        "1, healthy",
+        "2, upgraded",
+        "3, secured",
+        "4, node1 node2 node3",
+        "5, node1 node2 node3",
+        "6, latest",
+        "7, moving",
+        "8, standby",
+        "9, standby",
+        "10, standby"
+    })
+    void noCrashAroundTheUpgradeChangesTheContent(int version, String fixtures) throws IOException {
+        Map<String, Object> content;
+        try (UpgradedNodes nodes = new UpgradedNodes(version, fixtures, "after-start")) {
+            nodes.start();
+            content = nodes.content();
+            assertThat(content).isNotEmpty();
+            nodes.kill();
+            nodes.startAndExpect(content);
+        }
+        try (UpgradedNodes nodes = new UpgradedNodes(version, fixtures, "during-start")) {
+            nodes.killDuringStart();
+            nodes.startAndExpect(content);
+        }
+        try (UpgradedNodes nodes = new UpgradedNodes(version, fixtures, "old-release")) {
+            nodes.forgetCleanShutdown();
+            nodes.startAndExpect(content);
         }
     }
 }

@@ -48,6 +48,13 @@ public final class FormatFixtures {
         }
     }
 
+    /** Gives the node the bucket that has its offloaded records, at the URL that its metadata names. */
+    public static void attachBucket(int version, KagamiProcess kagami) throws IOException {
+        unzip(version, "bucket", kagami.dir().resolve("bucket"));
+        kagami.configure("bucket.url", "file:/proc/self/cwd/bucket");
+        kagami.configure("remote.log.storage.system.enable", "true");
+    }
+
     /** Points the mirror at the source's present port and expects a new record to arrive. */
     public static void assertContinues(KagamiProcess source, KagamiProcess kagami, String mirror, String topic) {
         pointAt(source, kagami, mirror);
