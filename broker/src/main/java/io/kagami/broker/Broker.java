@@ -385,7 +385,7 @@ public final class Broker implements AutoCloseable {
         InflationLimit.set(heap.inflatedBytesMax());
         if (heap.isOvercommitted()) {
             LOG.warn(StatusCode.HEAP_OVERCOMMITTED
-                    .of(heap.committedBytes(), heap.heapBytes())
+                    .of("used", heap.committedBytes(), "limit", heap.heapBytes())
                     .text());
         }
         ProducerMemory.PROCESS.limitTo(

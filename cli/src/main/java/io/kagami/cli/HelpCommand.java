@@ -23,7 +23,7 @@ import picocli.CommandLine.Spec;
         name = "help",
         mixinStandardHelpOptions = true,
         description = "Show help for a command, or explain a status code.",
-        footer = {"  kagami help storage adopt", "  kagami help LOGS_DIVERGE"})
+        footer = {"  kagami help storage adopt", "  kagami help LOGS_DIVERGE", "  kagami help codes"})
 final class HelpCommand implements Runnable {
     private static final int SUGGESTIONS_MAX = 5;
     private static final String KINDS =
@@ -31,7 +31,9 @@ final class HelpCommand implements Runnable {
 
     private final Screen screen;
 
-    @Parameters(paramLabel = "SUBJECT", description = "A command, or a status code in any letter case.")
+    @Parameters(
+            paramLabel = "SUBJECT",
+            description = "A command, a status code in any letter case, or 'codes' to list them.")
     private List<String> names = List.of();
 
     @Spec
@@ -44,6 +46,10 @@ final class HelpCommand implements Runnable {
     @Override
     public void run() {
         String typed = comparable(String.join(" ", names));
+        if (typed.equals("codes")) {
+            Stream.of(StatusCode.values()).map(Enum::name).sorted().forEach(screen.out()::println);
+            return;
+        }
         Optional<StatusCode> code = Stream.of(StatusCode.values())
                 .filter(each -> comparable(each.name()).equals(typed))
                 .findFirst();

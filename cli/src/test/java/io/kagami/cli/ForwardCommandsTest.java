@@ -26,9 +26,10 @@ import org.junit.jupiter.api.Test;
 
 /** The forward command, and forwarded topics in the other commands. */
 class ForwardCommandsTest {
-    private static final Notice DIRECT = StatusCode.DIRECT_WRITERS.of(1, 1000, "producer 7");
-    private static final Notice GROUPS = StatusCode.GROUPS_ON_SOURCE.of("a\nb");
-    private static final Notice UNAVAILABLE = StatusCode.FORWARD_UNAVAILABLE.of("it is behind");
+    private static final Notice DIRECT =
+            StatusCode.DIRECT_WRITERS.of("records", 1, "total", 1000, "producers", "producer 7");
+    private static final Notice GROUPS = StatusCode.GROUPS_ON_SOURCE.of("groups", "a\nb");
+    private static final Notice UNAVAILABLE = StatusCode.FORWARD_UNAVAILABLE.of("reason", "it is behind");
 
     private final ShellRun shell = new ShellRun();
 
@@ -82,12 +83,15 @@ class ForwardCommandsTest {
 
     @Test
     void thePlanOfThousandsOfTopicsIsShortAndKeepsItsWarning() {
-        Notice warning = StatusCode.FORWARD_IN_USE.of(7);
+        Notice warning = StatusCode.FORWARD_IN_USE.of("records", 7);
         respond(
                 PrivateApi.FORWARD_MIRROR_TOPICS,
                 IntStream.range(0, 3000)
                         .mapToObj(i -> TopicResult.of(
-                                "t" + i, Errors.NONE, StatusCode.FORWARD_PLAN.of("Write", "t" + i), warning))
+                                "t" + i,
+                                Errors.NONE,
+                                StatusCode.FORWARD_PLAN.of("operation", "Write", "topic", "t" + i),
+                                warning))
                         .toList());
 
         assertThat(run("forward m --topics all")).isZero();
@@ -130,10 +134,15 @@ class ForwardCommandsTest {
     void aFailedDrainNamesTheApplicationsAmongManyOtherErrors() {
         List<TopicResult> topics = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
-            topics.add(TopicResult.of("t" + i, Errors.REQUEST_TIMED_OUT, StatusCode.NOT_DRAINED.of(30, "lag " + i)));
+            topics.add(TopicResult.of(
+                    "t" + i, Errors.REQUEST_TIMED_OUT, StatusCode.NOT_DRAINED.of("seconds", 30, "reason", "lag " + i)));
         }
-        topics.add(
-                TopicResult.of("z", Errors.REQUEST_TIMED_OUT, StatusCode.NOT_DRAINED.of(30, "in use"), DIRECT, GROUPS));
+        topics.add(TopicResult.of(
+                "z",
+                Errors.REQUEST_TIMED_OUT,
+                StatusCode.NOT_DRAINED.of("seconds", 30, "reason", "in use"),
+                DIRECT,
+                GROUPS));
         respond(PrivateApi.STOP_MIRROR_TOPICS, topics);
 
         assertThat(run("drain m --topics all")).isOne();
@@ -148,7 +157,7 @@ class ForwardCommandsTest {
                 PrivateApi.STOP_MIRROR_TOPICS,
                 List.of(
                         TopicResult.of("free", Errors.NONE, StatusCode.FORWARD_ENDS.of()),
-                        TopicResult.of("held", Errors.NONE, StatusCode.DRAIN_BLOCKED.of("in use"), GROUPS)));
+                        TopicResult.of("held", Errors.NONE, StatusCode.DRAIN_BLOCKED.of("reason", "in use"), GROUPS)));
         assertThat(run("drain m --topics all --dry-run")).isZero();
         assertThat(shell.out().lines().limit(2).map(line -> line.substring(line.indexOf(": ") + 2)))
                 .containsExactly("held", "free");

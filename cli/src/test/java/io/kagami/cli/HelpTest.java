@@ -153,6 +153,17 @@ class HelpTest {
     }
 
     @Test
+    void theStatusCodesAreListedWithoutACluster() {
+        ShellRun shell = new ShellRun();
+        shell.cluster.dies = true;
+        assertThat(shell.run(arguments("kagami help codes"))).isZero();
+        assertThat(shell.out().lines().toList())
+                .isSorted()
+                .containsExactlyInAnyOrderElementsOf(
+                        Stream.of(StatusCode.values()).map(Enum::name).toList());
+    }
+
+    @Test
     void everyStatusCodeIsExplainedAndHidesNoCommand() {
         StringWriter out = new StringWriter();
         PrintWriter writer = new PrintWriter(out);

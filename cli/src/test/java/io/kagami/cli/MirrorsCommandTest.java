@@ -155,7 +155,7 @@ class MirrorsCommandTest {
     @Test
     void aMirrorWhoseSourceDoesNotAnswerIsCreatedWithAWarning() {
         shell.cluster.answers.put(PrivateApi.CREATE_CLUSTER_MIRROR, DONE);
-        Notice state = StatusCode.SOURCE_UNREACHABLE.of("T", "no such host");
+        Notice state = StatusCode.SOURCE_UNREACHABLE.of("since", "T", "reason", "no such host");
         shell.cluster.answers.put(PrivateApi.DESCRIBE_CLUSTER_MIRRORS, source(state));
         assertThat(shell.run("mirrors", "--create", "--mirror", "m", "--source", "k:9092"))
                 .isZero();
@@ -310,7 +310,7 @@ class MirrorsCommandTest {
                 4,
                 0,
                 null,
-                StatusCode.DRAIN_CONFIRMING.of(9));
+                StatusCode.WAITING.of("reason", "9 s left, waiting for the source's confirmation"));
         shell.cluster.answers.put(
                 PrivateApi.DESCRIBE_MIRROR_OPERATIONS,
                 new DescribeMirrorOperationsResponse((short) 0, null, List.of(draining)));

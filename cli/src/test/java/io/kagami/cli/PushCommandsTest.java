@@ -32,7 +32,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The push and handover commands, and pushed topics in the other commands. */
 class PushCommandsTest {
-    private static final Notice FOREIGN = StatusCode.PUSH_FOREIGN_WRITE.of(40).with("producerId", 7);
+    private static final Notice FOREIGN =
+            StatusCode.PUSH_FOREIGN_WRITE.of("offset", 40).with("producerId", 7);
 
     private final ShellRun shell = new ShellRun();
 
@@ -101,9 +102,10 @@ class PushCommandsTest {
     void thePlanOfThousandsOfTopicsIsShortAndNamesEveryDeletion() {
         List<TopicResult> topics = new ArrayList<>();
         for (int i = 1; i <= 3005; i++) {
-            topics.add(TopicResult.of("t" + i, Errors.NONE, StatusCode.PUSH_BACKLOG.of(i, "0.1")));
+            topics.add(
+                    TopicResult.of("t" + i, Errors.NONE, StatusCode.PUSH_BACKLOG.of("offsets", i, "megabytes", "0.1")));
         }
-        Notice recreates = StatusCode.PUSH_RECREATES.of("it has a tail");
+        Notice recreates = StatusCode.PUSH_RECREATES.of("reason", "it has a tail");
         topics.add(TopicResult.of("last", Errors.NONE, recreates));
         respond(topics);
 
@@ -111,8 +113,13 @@ class PushCommandsTest {
         assertThat(rows()).hasSizeLessThan(10);
         assertThat(shell.out())
                 .containsSubsequence(
-                        "t3005: " + StatusCode.PUSH_BACKLOG.of(3005, "0.1").text(),
-                        StatusCode.PUSH_BACKLOG.of(3000 * 3001 / 2, "300.0").text(),
+                        "t3005: "
+                                + StatusCode.PUSH_BACKLOG
+                                        .of("offsets", 3005, "megabytes", "0.1")
+                                        .text(),
+                        StatusCode.PUSH_BACKLOG
+                                .of("offsets", 3000 * 3001 / 2, "megabytes", "300.0")
+                                .text(),
                         "last: " + recreates.text());
     }
 
@@ -121,8 +128,8 @@ class PushCommandsTest {
         respond(List.of(TopicResult.of(
                 "t",
                 Errors.INVALID_REQUEST,
-                StatusCode.PUSH_TAIL.of(0),
-                StatusCode.PUSH_DENIED.of("Read", "group a\nb"))));
+                StatusCode.PUSH_TAIL.of("partitions", 0),
+                StatusCode.PUSH_DENIED.of("operations", "Read", "resource", "group a\nb"))));
 
         assertThat(run("push m --topics t")).isOne();
         assertThat(shell.err().lines()).hasSize(2).allMatch(line -> line.startsWith("kagami: topic t: "));

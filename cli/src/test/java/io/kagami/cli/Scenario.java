@@ -88,7 +88,7 @@ final class Scenario {
     private static final short OK = 0;
     private static final long CUT_AGE_MS = 49_600;
     private static final long RECEIPT_CUT_AGE_MS = 66_400;
-    private static final Notice DENIED = StatusCode.CUT_DENIED.of("__transaction_state");
+    private static final Notice DENIED = StatusCode.CUT_DENIED.of("name", "__transaction_state");
     private static final Notice UNPROVEN =
             StatusCode.CUT_UNPROVEN.of().with("reason", DENIED.text()).causedBy(List.of(DENIED));
 
@@ -116,7 +116,7 @@ final class Scenario {
         topics.forEach(topic -> partitions.put(topic, PARTITIONS.getOrDefault(topic, 1)));
         source = dead
                 ? StatusCode.SOURCE_UNREACHABLE
-                        .of(OUTAGE, FAULT)
+                        .of("since", OUTAGE, "reason", FAULT)
                         .with("advice", "Check that the brokers are running and that advertised.listeners is correct")
                 : StatusCode.CONNECTED.of();
     }
@@ -145,7 +145,10 @@ final class Scenario {
                     StatusCode.STOP_WITHOUT_SOURCE.of().with("since", OUTAGE).with("source", source.text()));
         }
         if (kind.hasCut()) {
-            notices.add(kind.isConsistent() ? StatusCode.CUT_COUNTED.of() : StatusCode.CUT_AVAILABLE.of(cut().age()));
+            notices.add(
+                    kind.isConsistent()
+                            ? StatusCode.CUT_COUNTED.of()
+                            : StatusCode.CUT_AVAILABLE.of("age", cut().age()));
         } else if (kind == Kind.WITHOUT_CUT) {
             notices.addAll(resultNotices());
         }
@@ -186,7 +189,7 @@ final class Scenario {
         return switch (kind) {
             case CONSISTENT_CUT, STORED_CUT ->
                 List.of(
-                        StatusCode.CUT_REACHED.of("67 s").with("ageMs", RECEIPT_CUT_AGE_MS),
+                        StatusCode.CUT_REACHED.of("age", "67 s").with("ageMs", RECEIPT_CUT_AGE_MS),
                         StatusCode.CUT_COUNTED.of());
             case MISSED_CUT -> List.of(StatusCode.CUT_MISSED.of());
             case WITHOUT_CUT -> List.of(cut().explain(StatusCode.CUT_NOT_USED.of()));
@@ -215,7 +218,8 @@ final class Scenario {
                 topic,
                 Errors.INVALID_REQUEST,
                 kind == Kind.COSTLY_CUT
-                        ? StatusCode.CUT_DISCARDS_MUCH.of(LossText.durationRoundedUp(420_000), 2_000, 84)
+                        ? StatusCode.CUT_DISCARDS_MUCH.of(
+                                "span", LossText.durationRoundedUp(420_000), "plainRecords", 2_000, "commits", 84)
                         : UNPROVEN);
     }
 
@@ -242,13 +246,13 @@ final class Scenario {
     private List<Notice> usualNotes() {
         return dead
                 ? List.of(
-                        StatusCode.SOURCE_GROUPS_UNKNOWN.of("the source is unreachable"),
+                        StatusCode.SOURCE_GROUPS_UNKNOWN.of("reason", "the source is unreachable"),
                         StatusCode.FORWARD_UNAVAILABLE
-                                .of("there is no connection to the source's leader")
+                                .of("reason", "there is no connection to the source's leader")
                                 .with("partitions", "0, 1, 2"))
                 : List.of(
-                        StatusCode.DIRECT_WRITERS.of(120, 480, "producer ID 1004"),
-                        StatusCode.GROUPS_ON_SOURCE.of("billing"));
+                        StatusCode.DIRECT_WRITERS.of("records", 120, "total", 480, "producers", "producer ID 1004"),
+                        StatusCode.GROUPS_ON_SOURCE.of("groups", "billing"));
     }
 
     private MirrorDescription description() {
@@ -316,15 +320,15 @@ final class Scenario {
                 ? List.of(
                         FindingKind.SOURCE.of(
                                 Severity.ERROR,
-                                StatusCode.TOPICS_UNREADABLE.of("no source broker is reachable: " + FAULT)),
+                                StatusCode.TOPICS_UNREADABLE.of("reason", "no source broker is reachable: " + FAULT)),
                         FindingKind.LAG.of(
                                 Severity.ERROR, StatusCode.LAG_UNKNOWN.of().with(Notice.SUBJECTS, "clicks-0")),
-                        FindingKind.SYNC.of(Severity.ERROR, StatusCode.SYNC_FAILED.of("configs: " + FAULT)),
-                        FindingKind.SYNC.of(Severity.ERROR, StatusCode.SYNC_FAILED.of("groups: " + FAULT)))
+                        FindingKind.SYNC.of(Severity.ERROR, StatusCode.SYNC_FAILED.of("reason", "configs: " + FAULT)),
+                        FindingKind.SYNC.of(Severity.ERROR, StatusCode.SYNC_FAILED.of("reason", "groups: " + FAULT)))
                 : List.of();
         if (cut() != null) {
             Notice problem = kind.hasCut()
-                    ? StatusCode.CUT_OLD.of(cut().age())
+                    ? StatusCode.CUT_OLD.of("age", cut().age())
                     : cut().remarks().get(0);
             findings = Stream.concat(findings.stream(), Stream.of(FindingKind.CUT.of(Severity.ERROR, problem)))
                     .toList();
@@ -361,14 +365,24 @@ final class Scenario {
         if (kind.isConsistent()) {
             boolean shared = topic.equals("payments");
             causes.add(StatusCode.CUT_FORECAST
-                    .of(cut().age(), 4, 40, 9_000, shared ? 12 : 0)
+                    .of(
+                            "age",
+                            cut().age(),
+                            "commits",
+                            4,
+                            "offsets",
+                            40,
+                            "bytes",
+                            9_000,
+                            "plainRecords",
+                            shared ? 12 : 0)
                     .with("ageMs", CUT_AGE_MS)
                     .with("lostCommits", shared ? 4 : 0)
                     .with("salvage", true));
             loss = new FailoverLoss(-1, false, 40, false, CUT_AGE_MS, 0);
         }
         if (isInUse(topic)) {
-            causes.add(StatusCode.DRAIN_BLOCKED.of("applications still use the source"));
+            causes.add(StatusCode.DRAIN_BLOCKED.of("reason", "applications still use the source"));
         }
         causes.add(new StopForecast(partitions.get(topic), loss, offsetsAgeMs(), Map.of())
                 .toNotice("would become writable; its lag is " + (dead ? "unknown" : "0")));
@@ -393,7 +407,7 @@ final class Scenario {
             return refused(topic);
         }
         if (isInUse(topic)) {
-            Notice timeout = StatusCode.NOT_DRAINED.of(30, "applications still use the source");
+            Notice timeout = StatusCode.NOT_DRAINED.of("seconds", 30, "reason", "applications still use the source");
             return new TopicResult(
                     topic,
                     Errors.REQUEST_TIMED_OUT.code(),
@@ -407,36 +421,33 @@ final class Scenario {
 
     private String receipt(String topic, boolean drain) {
         String rows = IntStream.range(0, partitions.get(topic))
-                .mapToObj(i ->
-                        """
+                .mapToObj(i -> """
                         {"partition":%d,"lastMirroredOffset":5000,"endOffset":5001,"sourceEndOffset":5000,"recordsBehind":%d,
-                         "sourceEndAgeMs":%d,"msBehind":%d,"sourceSilent":%b,"aborted":[]%s}"""
-                                .formatted(
-                                        i,
-                                        recordsBehind(),
-                                        behindMs(),
-                                        behindMs(),
-                                        dead,
-                                        kind.reachesCut() ? ",\"truncated\":{\"offsets\":10,\"salvaged\":true}" : ""))
+                         "sourceEndAgeMs":%d,"msBehind":%d,"sourceSilent":%b,"aborted":[]%s}""".formatted(
+                                i,
+                                recordsBehind(),
+                                behindMs(),
+                                behindMs(),
+                                dead,
+                                kind.reachesCut() ? ",\"truncated\":{\"offsets\":10,\"salvaged\":true}" : ""))
                 .collect(Collectors.joining(","));
-        String cut =
-                switch (kind) {
-                    case CONSISTENT_CUT, STORED_CUT ->
-                        "\"cut\":{\"ageMs\":" + RECEIPT_CUT_AGE_MS + ",\"counted\":true},";
-                    case MISSED_CUT -> "\"cutMissed\":true,";
-                    case WITHOUT_CUT -> "\"differenceCodes\":[{\"code\":\"CUT_NOT_USED\",\"consequence\":\"TEARS\"}],";
-                    default -> "";
-                };
+        String cut = switch (kind) {
+            case CONSISTENT_CUT, STORED_CUT -> "\"cut\":{\"ageMs\":" + RECEIPT_CUT_AGE_MS + ",\"counted\":true},";
+            case MISSED_CUT -> "\"cutMissed\":true,";
+            case WITHOUT_CUT -> "\"differenceCodes\":[{\"code\":\"CUT_NOT_USED\",\"consequence\":\"TEARS\"}],";
+            default -> "";
+        };
         Notice difference = kind == Kind.WITHOUT_CUT
                 ? StatusCode.CUT_NOT_USED.of()
                 : StatusCode.CUT_MISSED
                         .of()
                         .with(
                                 "reason",
-                                StatusCode.CUT_LOG_TRUNCATED.of("orders-1").cause());
+                                StatusCode.CUT_LOG_TRUNCATED
+                                        .of("partition", "orders-1")
+                                        .cause());
         return """
-                {%s"mirror":"prod","topic":"%s","stoppedAtMs":%d,"drained":%b,"offsetsAgeMs":%d,"differences":[%s],"partitions":[%s]}"""
-                .formatted(
+                {%s"mirror":"prod","topic":"%s","stoppedAtMs":%d,"drained":%b,"offsetsAgeMs":%d,"differences":[%s],"partitions":[%s]}""".formatted(
                         cut,
                         topic,
                         STOPPED_AT_MS,

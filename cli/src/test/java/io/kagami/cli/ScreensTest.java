@@ -291,7 +291,8 @@ class ScreensTest {
     @Test
     void anOutageGivesNoAdviceOnADrain() {
         new Scenario(Kind.DEAD_SOURCE, 3)
-                .withForwardNotes(StatusCode.DIRECT_WRITERS.of(120, 480, "producer ID 1004"))
+                .withForwardNotes(
+                        StatusCode.DIRECT_WRITERS.of("records", 120, "total", 480, "producers", "producer ID 1004"))
                 .respond(shell.cluster, false);
         for (String command : List.of("describe prod", "failover prod --topics all --dry-run")) {
             assertThat(run(shell, command)).isZero();
@@ -303,7 +304,7 @@ class ScreensTest {
     void describeKeepsThreeTopicsBesideManyNotes() {
         new Scenario(Kind.REFUSED_DRAIN, 3000)
                 .withForwardNotes(IntStream.range(0, 20)
-                        .mapToObj(i -> StatusCode.GROUPS_ON_SOURCE.of("group-" + i))
+                        .mapToObj(i -> StatusCode.GROUPS_ON_SOURCE.of("groups", "group-" + i))
                         .toArray(Notice[]::new))
                 .respond(shell.cluster, false);
         assertThat(run(shell, "describe prod")).isZero();
@@ -324,10 +325,11 @@ class ScreensTest {
     @Test
     void aDrainThatAwaitsQuietIsPossibleOnlyIfTheApplicationsHaveLeft() {
         Notice forecast = new StopForecast(1, new FailoverLoss(-1, false, 0, true, 0, 0), 0L, Map.of()).toNotice("");
-        Notice quiet = StatusCode.DRAIN_AWAITS_QUIET.of(10);
+        Notice quiet = StatusCode.DRAIN_AWAITS_QUIET.of("seconds", 10);
         TopicResult idle = TopicResult.of("clicks", Errors.NONE, forecast);
         TopicResult waiting = TopicResult.of("orders", Errors.NONE, forecast, quiet);
-        TopicResult blocked = TopicResult.of("held", Errors.NONE, forecast, StatusCode.DRAIN_BLOCKED.of("paused"));
+        TopicResult blocked =
+                TopicResult.of("held", Errors.NONE, forecast, StatusCode.DRAIN_BLOCKED.of("reason", "paused"));
 
         assertThat(drainPreview(idle)).startsWith("A drain is possible.\n");
         assertThat(drainPreview(idle, waiting))
@@ -380,9 +382,9 @@ class ScreensTest {
                 (CheckClusterMirrorResponse) shell.cluster.answers.get(PrivateApi.CHECK_CLUSTER_MIRROR);
         List<MirrorFinding> findings = new ArrayList<>(checked.findings());
         IntStream.range(0, 3000)
-                .forEach(i -> findings.add(
-                        FindingKind.NOT_MIRRORED.of(Severity.ERROR, "t" + i, StatusCode.PARTITION_COUNT.of(i + 2, 1))));
-        findings.add(FindingKind.REPLICAS.of(Severity.ERROR, StatusCode.BELOW_MIN_ISR.of("Start node 2")));
+                .forEach(i -> findings.add(FindingKind.NOT_MIRRORED.of(
+                        Severity.ERROR, "t" + i, StatusCode.PARTITION_COUNT.of("source", i + 2, "destination", 1))));
+        findings.add(FindingKind.REPLICAS.of(Severity.ERROR, StatusCode.BELOW_MIN_ISR.of("steps", "Start node 2")));
         shell.cluster.answers.put(PrivateApi.CHECK_CLUSTER_MIRROR, checked.with(null, findings));
         assertThat(run(shell, "check prod")).isOne();
         assertFits(shell.out());
@@ -438,8 +440,9 @@ class ScreensTest {
     void thePreviewOfALargePushSumsItsCostAndKeepsARareFinding() {
         List<TopicResult> topics = IntStream.range(0, 3000)
                 .mapToObj(i -> {
-                    Notice cause =
-                            i == 2999 ? StatusCode.PUSH_RECREATES.of("it differs") : StatusCode.PUSH_BACKLOG.of(i, 1);
+                    Notice cause = i == 2999
+                            ? StatusCode.PUSH_RECREATES.of("reason", "it differs")
+                            : StatusCode.PUSH_BACKLOG.of("offsets", i, "megabytes", 1);
                     return TopicResult.of("t" + i, Errors.NONE, cause);
                 })
                 .toList();
@@ -477,7 +480,7 @@ class ScreensTest {
                 (CheckClusterMirrorResponse) shell.cluster.answers.get(PrivateApi.CHECK_CLUSTER_MIRROR);
         List<MirrorFinding> findings = Stream.of(FindingKind.values())
                 .limit(8)
-                .map(kind -> kind.of(Severity.ERROR, StatusCode.SYNC_FAILED.of("a long reason ".repeat(30))))
+                .map(kind -> kind.of(Severity.ERROR, StatusCode.SYNC_FAILED.of("reason", "a long reason ".repeat(30))))
                 .toList();
         shell.cluster.answers.put(PrivateApi.CHECK_CLUSTER_MIRROR, checked.with(null, findings));
 
@@ -505,7 +508,7 @@ class ScreensTest {
     @Test
     void aPreviewWithoutAQuorumPromisesNoFailover() {
         new Scenario(Kind.DEAD_SOURCE, 3).respond(shell.cluster, false);
-        Notice quorum = StatusCode.QUORUM_UNAVAILABLE.of("Start node 2");
+        Notice quorum = StatusCode.QUORUM_UNAVAILABLE.of("reason", "Start node 2");
         shell.cluster.dryRun = shell.cluster.dryRun.thenApply(body ->
                 new MirrorResponse((short) 0, null, body.topics(), List.of(quorum.text()), null, List.of(quorum)));
 
@@ -520,7 +523,7 @@ class ScreensTest {
         new Scenario(Kind.HEALTHY, 3).respond(shell.cluster, false);
         MirrorResponse all = (MirrorResponse) shell.cluster.answers.get(PrivateApi.STOP_MIRROR_TOPICS);
         List<TopicResult> topics = new ArrayList<>(all.topics());
-        Notice earlier = StatusCode.ALREADY_STOPPED.of("noon", "drained");
+        Notice earlier = StatusCode.ALREADY_STOPPED.of("time", "noon", "receipt", "drained");
         topics.set(
                 1,
                 new TopicResult(
@@ -597,16 +600,21 @@ class ScreensTest {
     void aFullScreenKeepsTheRemedyOfEveryLastCopy() {
         List<MirrorTopicDescription> topics = new ArrayList<>(List.of(
                 described("gone", StatusCode.TOPIC_DELETED.of()),
-                described("again", StatusCode.TOPIC_RECREATED.of(Uuid.ONE_UUID, Uuid.ZERO_UUID))));
-        List<Notice> held = new ArrayList<>(List.of(StatusCode.CONFIG_EXCLUDED.of("min.insync.replicas", 1, 2)));
+                described(
+                        "again",
+                        StatusCode.TOPIC_RECREATED.of("topicId", Uuid.ONE_UUID, "previousId", Uuid.ZERO_UUID))));
+        List<Notice> held = new ArrayList<>(
+                List.of(StatusCode.CONFIG_EXCLUDED.of("config", "min.insync.replicas", "source", 1, "destination", 2)));
         for (String topic : List.of("h1", "h2", "h3", "h4")) {
             topics.add(described(topic, null));
             held.add(StatusCode.CONFIG_HELD
-                    .of("prod", topic, "retention.ms would change")
+                    .of("mirror", "prod", "topic", topic, "change", "retention.ms would change")
                     .with("topics", topic));
         }
         MirrorHealth health = new MirrorHealth(
-                StatusCode.CONNECTED.of(), List.of(StatusCode.SOURCE_TAIL.of(300_546, "split (300546)")), held);
+                StatusCode.CONNECTED.of(),
+                List.of(StatusCode.SOURCE_TAIL.of("records", 300_546, "topics", "split (300546)")),
+                held);
         shell.cluster.answers.put(
                 PrivateApi.DESCRIBE_CLUSTER_MIRRORS,
                 new DescribeClusterMirrorsResponse(
@@ -631,7 +639,8 @@ class ScreensTest {
     @Test
     void theNotesBelowFailedPartitionsAreSeparateAndFew() {
         List<Notice> held = IntStream.range(0, 22)
-                .mapToObj(i -> StatusCode.CONFIG_HELD.of("prod", "h" + i, "retention.ms would change"))
+                .mapToObj(i -> StatusCode.CONFIG_HELD.of(
+                        "mirror", "prod", "topic", "h" + i, "change", "retention.ms would change"))
                 .toList();
         MirrorHealth health = new MirrorHealth(StatusCode.CONNECTED.of(), List.of(), held);
         List<MirrorTopicDescription> topics = List.of(described("gone", StatusCode.TOPIC_DELETED.of()));
@@ -677,11 +686,11 @@ class ScreensTest {
     }
 
     private static final List<Notice> SEVERE = List.of(
-            StatusCode.CUT_OMITS_TOPICS.of("out"),
-            StatusCode.CUT_TOPICS_TORN.of("out"),
-            StatusCode.SOURCE_TOPIC_NOT_MIRRORED.of("new", "it was not started"),
+            StatusCode.CUT_OMITS_TOPICS.of("names", "out"),
+            StatusCode.CUT_TOPICS_TORN.of("names", "out"),
+            StatusCode.SOURCE_TOPIC_NOT_MIRRORED.of("name", "new", "reason", "it was not started"),
             StatusCode.CUT_ABSENT.of(),
-            StatusCode.CUT_TOPICS_BEHIND.of("out"));
+            StatusCode.CUT_TOPICS_BEHIND.of("names", "out"));
 
     private static MirrorResponse withSevereWarnings(MirrorResponse response, List<TopicResult> topics) {
         return new MirrorResponse(
@@ -739,7 +748,7 @@ class ScreensTest {
         Stream.of(FindingKind.values())
                 .limit(8)
                 .forEach(kind -> findings.add(
-                        kind.of(Severity.ERROR, StatusCode.BELOW_MIN_ISR.of("a long remedy ".repeat(20)))));
+                        kind.of(Severity.ERROR, StatusCode.BELOW_MIN_ISR.of("steps", "a long remedy ".repeat(20)))));
         SEVERE.forEach(notice -> findings.add(FindingKind.CUT.of(Severity.WARNING, notice)));
         shell.cluster.answers.put(PrivateApi.CHECK_CLUSTER_MIRROR, checked.with(null, findings));
         assertThat(run(shell, "check prod")).isOne();
@@ -829,7 +838,7 @@ class ScreensTest {
     void aBlockedFailoverFailsItsDryRunAndCanStillBeConfirmed() {
         new Scenario(Kind.DEAD_SOURCE, 3).respond(shell.cluster, false);
         Notice forecast = new StopForecast(1, FailoverLoss.UNKNOWN, 0L, Map.of()).toNotice("");
-        Notice blocked = StatusCode.STOP_BLOCKED.of("orders-0 has no leader");
+        Notice blocked = StatusCode.STOP_BLOCKED.of("reason", "orders-0 has no leader");
         shell.cluster.dryRun = CompletableFuture.completedFuture(new MirrorResponse(
                 (short) 0, null, List.of(TopicResult.of("orders", Errors.NONE, blocked, forecast)), List.of()));
         assertThat(run(shell, "failover prod --topics all --dry-run")).isOne();
@@ -845,7 +854,8 @@ class ScreensTest {
             throw new AssertionError(question);
         };
         for (Notice cause : List.of(
-                StatusCode.CUT_NEEDS_TOPICS.of("payments"), StatusCode.CUT_WOULD_BE_SPENT.of("orders", "payments"))) {
+                StatusCode.CUT_NEEDS_TOPICS.of("names", "payments"),
+                StatusCode.CUT_WOULD_BE_SPENT.of("names", "orders", "others", "payments"))) {
             shell.cluster.dryRun = CompletableFuture.completedFuture(new MirrorResponse(
                     (short) 0, null, List.of(TopicResult.of("orders", Errors.INVALID_REQUEST, cause)), List.of()));
             assertThat(run(shell, "failover prod --topics orders")).isOne();

@@ -40,7 +40,7 @@ class StatusCodesTest {
 
     @Test
     void jsonHasCodesBesideTheText() {
-        Notice denied = StatusCode.READ_DENIED.of("t");
+        Notice denied = StatusCode.READ_DENIED.of("topic", "t");
         MirrorPartitionDescription failed = new MirrorPartitionDescription(
                 0, "FAILED", 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, denied.text(), null, denied, List.of(LATER));
         MirrorTopicDescription topic =
@@ -64,17 +64,17 @@ class StatusCodesTest {
 
     @Test
     void describeShowsEachDifferenceAndWarningOnceAndNoInfo() {
-        Notice held = StatusCode.CONFIG_HELD.of("m", "t", "retention.ms");
-        Notice warning = StatusCode.SUPER_USERS.of("User:a");
+        Notice held = StatusCode.CONFIG_HELD.of("mirror", "m", "topic", "t", "change", "retention.ms");
+        Notice warning = StatusCode.SUPER_USERS.of("principals", "User:a");
         MirrorHealth health = new MirrorHealth(StatusCode.CONNECTED.of(), List.of(), List.of(held));
-        MirrorSync sync =
-                configs(new SyncNotes(List.of(StatusCode.ACLS_SYNCED.of(1)), List.of(held, LATER), List.of(warning)));
+        MirrorSync sync = configs(new SyncNotes(
+                List.of(StatusCode.SYNC_NOTE.of("reason", "synced ACLs: 1")), List.of(held, LATER), List.of(warning)));
 
         assertThat(MirrorRows.remarks(
                         Described.mirror("m", health, List.of(), List.of(sync)), CommandContext.NONE, false))
                 .containsExactly(
                         "connected; differs: " + held.text(),
-                        "sync of configs: differs: LATER {a=b}",
+                        "sync of configs: differs: later (a=b)",
                         "sync of configs: warning: " + warning.text());
     }
 }

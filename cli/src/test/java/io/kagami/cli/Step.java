@@ -41,8 +41,8 @@ record Step(
     private static final List<String> THREE = Scenario.topics(3);
     private static final List<String> ORDERS = List.of("orders");
     private static final List<String> TWO = List.of("orders", "payments");
-    private static final Notice BACKLOG = StatusCode.PUSH_BACKLOG.of(48_000, 12);
-    private static final Notice CONFIGS = StatusCode.PUSH_CONFIGS.of("retention.ms=-1");
+    private static final Notice BACKLOG = StatusCode.PUSH_BACKLOG.of("offsets", 48_000, "megabytes", 12);
+    private static final Notice CONFIGS = StatusCode.PUSH_CONFIGS.of("configs", "retention.ms=-1");
 
     static final List<Step> ALL = List.of(
             result("start", "mirrors start prod --topics orders", ORDERS, accept(PrivateApi.START_MIRROR_TOPICS)),
@@ -93,14 +93,17 @@ record Step(
                     accept(
                             PrivateApi.PUSH_MIRROR_TOPICS,
                             StatusCode.PUSH_RECREATES.of(
-                                    StatusCode.PUSH_TAIL.of("0").cause()),
+                                    "reason",
+                                    StatusCode.PUSH_TAIL.of("partitions", "0").cause()),
                             BACKLOG,
                             CONFIGS)),
             preview(
                     "handover-preview",
                     "mirrors handover prod --topics orders,payments",
                     TWO,
-                    accept(PrivateApi.HAND_OVER_MIRROR_TOPICS, StatusCode.HANDOVER_ACTIVE_GROUPS.of("billing"))),
+                    accept(
+                            PrivateApi.HAND_OVER_MIRROR_TOPICS,
+                            StatusCode.HANDOVER_ACTIVE_GROUPS.of("groups", "billing"))),
             result("handover", "mirrors handover prod --topics orders,payments", TWO, Step::handover),
             result("handover-export", "mirrors handover prod --topics orders", ORDERS, Step::handover),
             failure("start-diverged", "mirrors start back --topics orders", ORDERS, Step::diverged),
@@ -159,8 +162,9 @@ record Step(
                 topic -> TopicResult.of(
                         topic,
                         Errors.NONE,
-                        StatusCode.FORWARD_PLAN.of(AclOperation.WRITE, topic),
-                        StatusCode.FORWARD_NO_AUTO_CREATION.of(),
+                        StatusCode.FORWARD_PLAN.of("operation", AclOperation.WRITE, "topic", topic),
+                        StatusCode.COMMAND_NOTE.of(
+                                "reason", "while any topic is forwarded, this cluster creates no topic automatically"),
                         StatusCode.FORWARD_NO_DELETIONS.of(),
                         StatusCode.FORWARD_NO_LATER_TOPICS.of(),
                         StatusCode.FORWARD_NO_REPOINTING_BACK.of(),
@@ -170,8 +174,14 @@ record Step(
     private static void restore(FakeCluster cluster, List<String> topics) {
         accept(
                         PrivateApi.RESTORE_MIRROR_TOPICS,
-                        StatusCode.RESTORE_TRUNCATES.of(40, "salvaged and truncated", "[5000, 5040) of partition 0"),
-                        StatusCode.RESTORE_RESETS_OFFSETS.of("billing"))
+                        StatusCode.RESTORE_TRUNCATES.of(
+                                "offsets",
+                                40,
+                                "action",
+                                "salvaged and truncated",
+                                "ranges",
+                                "[5000, 5040) of partition 0"),
+                        StatusCode.RESTORE_RESETS_OFFSETS.of("groups", "billing"))
                 .accept(cluster, topics);
     }
 
@@ -191,6 +201,7 @@ record Step(
 
     private static void diverged(FakeCluster cluster, List<String> topics) {
         Notice cause = StatusCode.START_WOULD_TRUNCATE.of(
+                "offsets",
                 "40 destination offsets in 1 partition may not exist on the source: partition 0: 40 destination offsets, [5000, 5040)");
         respond(
                 cluster,
@@ -200,7 +211,7 @@ record Step(
     }
 
     private static void failed(FakeCluster cluster, List<String> topics) {
-        Notice error = StatusCode.LOCAL_RECORDS.of(40, 5000, 5040);
+        Notice error = StatusCode.LOCAL_RECORDS.of("offsets", 40, "startOffset", 5000, "endOffset", 5040);
         MirrorPartitionDescription partition = new MirrorPartitionDescription(
                 0, "FAILED", 0, 5000, 0, 5040, -1, -1, -1, 0, 0, 0, error.text(), null, error, List.of());
         List<MirrorTopicDescription> described = topics.stream()

@@ -89,8 +89,10 @@ class UndoCommandTest {
 
     @Test
     void aRefusedUndoDoesNotTellTheOperatorToStopTheApplications() {
-        respond(Errors.INVALID_REQUEST, StatusCode.UNDO_NOT_BEGUN.of("no"));
-        showBeforeResponse(StatusCode.UNDO_STEP.of(1, 5, "waiting").with("detail", null));
+        respond(Errors.INVALID_REQUEST, StatusCode.UNDO_NOT_BEGUN.of("reason", "no"));
+        showBeforeResponse(StatusCode.UNDO_STEP
+                .of("number", 1, "steps", 5, "step", "waiting")
+                .with("detail", null));
         assertThat(undo("--yes")).isOne();
         assertThat(shell.out() + shell.err()).doesNotContain("mirrors pause");
     }
@@ -98,7 +100,9 @@ class UndoCommandTest {
     @Test
     void anUndoThatWaitsShowsTheCommandThatCancelsIt() {
         respond(Errors.NONE, StatusCode.UNDONE.of());
-        showBeforeResponse(StatusCode.UNDO_STEP.of(1, 5, "waiting").with("detail", "a group has members"));
+        showBeforeResponse(StatusCode.UNDO_STEP
+                .of("number", 1, "steps", 5, "step", "waiting")
+                .with("detail", "a group has members"));
         assertThat(undo("--yes")).isZero();
         assertThat(shell.err()).containsOnlyOnce("kagami mirrors pause prod --topics orders");
     }
@@ -107,7 +111,7 @@ class UndoCommandTest {
     void aTerminalShowsTheStepInsteadOfABarAndTheLag() {
         respond(Errors.NONE, StatusCode.UNDONE.of());
         shell.live = true;
-        showBeforeResponse(StatusCode.UNDO_STEP.of(4, 5, "writing"));
+        showBeforeResponse(StatusCode.UNDO_STEP.of("number", 4, "steps", 5, "step", "writing"));
         assertThat(undo("--yes")).isZero();
         assertThat(shell.out()).contains("Step 4 of 5: writing").doesNotContain("0%", "LAG");
     }

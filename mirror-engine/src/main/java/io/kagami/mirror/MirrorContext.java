@@ -206,7 +206,7 @@ public sealed class MirrorContext permits LeaderContext {
 
     /** Empty unless the cluster is frozen. */
     public Optional<Notice> frozen() {
-        return settings.frozenAt().map(StatusCode.CLUSTER_FROZEN::of);
+        return settings.frozenAt().map(StatusCode.CLUSTER_FROZEN::about);
     }
 
     /** @throws LocalCluster.Refused with the remedy */

@@ -1,7 +1,9 @@
 package io.kagami.mirror;
 
+import io.kagami.mirror.loop.Halt;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.Reason;
 import java.util.Collection;
 import java.util.List;
 import java.util.function.Function;
@@ -17,6 +19,11 @@ public final class Texts {
     public static String reason(Throwable failure) {
         Throwable cause = Causes.of(failure);
         return cause.getMessage() == null ? cause.getClass().getSimpleName() : cause.getMessage();
+    }
+
+    /** As {@link #reason}, for the value of a notice that the user of a move may read. */
+    public static Reason why(Throwable failure) {
+        return Causes.of(failure) instanceof Halt halt ? Reason.of(halt.notice()::text) : Reason.plain(reason(failure));
     }
 
     /** The first five items, and the number of the others. */

@@ -40,7 +40,14 @@ public final class PartitionRoom {
         Notice shortage(long moreBytes) {
             long needed = HeapPlan.heapBytesFor((usedBytes + moreBytes) * 5 / 4);
             return StatusCode.NO_HEAP_FOR_PARTITIONS.of(
-                    broker, HeapPlan.partitionBytesMax(bytes) / MIB, bytes / MIB, Math.ceilDiv(needed, MIB));
+                    "broker",
+                    broker,
+                    "limit",
+                    HeapPlan.partitionBytesMax(bytes) / MIB,
+                    "heap",
+                    bytes / MIB,
+                    "needed",
+                    Math.ceilDiv(needed, MIB));
         }
     }
 

@@ -90,10 +90,10 @@ public record QuorumHealth(int voters, SortedSet<Integer> replacing, SortedSet<I
                 : failuresTolerated() == 0 ? "tolerates no further failure" : "is degraded";
         List<Notice> conditions = new ArrayList<>();
         if (!replacing.isEmpty()) {
-            conditions.add(StatusCode.VOTER_REPLACING.of(margin, Leaderless.nodes(replacing)));
+            conditions.add(StatusCode.VOTER_REPLACING.of("margin", margin, "nodes", Leaderless.nodes(replacing)));
         }
         if (!down.isEmpty()) {
-            conditions.add(StatusCode.VOTER_DOWN.of(margin, Leaderless.nodes(down)));
+            conditions.add(StatusCode.VOTER_DOWN.of("margin", margin, "nodes", Leaderless.nodes(down)));
         }
         return conditions;
     }
@@ -101,7 +101,7 @@ public record QuorumHealth(int voters, SortedSet<Integer> replacing, SortedSet<I
     /** As {@link #troubles}, and also whether there are too few voters to survive the loss of any one node. */
     public List<Notice> failoverRisks() {
         if (unavailable() == 0 && failuresTolerated() == 0) {
-            return List.of(StatusCode.TOO_FEW_VOTERS.of(voters));
+            return List.of(StatusCode.TOO_FEW_VOTERS.of("count", voters));
         }
         return conditions();
     }

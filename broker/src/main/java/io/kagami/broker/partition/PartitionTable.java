@@ -168,7 +168,7 @@ public final class PartitionTable implements Partitions {
                                 FindingKind.REPLICAS.name(),
                                 each.topic(),
                                 each.partition(),
-                                StatusCode.LEADER_AWAITS_BUCKET.of(reason))))
+                                StatusCode.LEADER_AWAITS_BUCKET.of("reason", reason))))
                 .toList();
     }
 

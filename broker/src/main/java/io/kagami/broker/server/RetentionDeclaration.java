@@ -62,7 +62,7 @@ public final class RetentionDeclaration implements AutoCloseable {
         for (SharedRetention setting : SharedRetention.values()) {
             if (!wanted.get(setting.key()).equals(setting.valueIn(file))) {
                 LOG.warn(StatusCode.RETENTION_REDUCED
-                        .of(setting.key(), setting.valueIn(file), wanted.get(setting.key()))
+                        .of("key", setting.key(), "value", setting.valueIn(file), "used", wanted.get(setting.key()))
                         .text());
             }
         }
@@ -160,7 +160,9 @@ public final class RetentionDeclaration implements AutoCloseable {
             String used = setting.inCluster(image, own);
             if (!used.equals(own)) {
                 findings.add(NodeFinding.ofNode(
-                        Severity.WARNING, FindingKind.NODE, StatusCode.RETENTION_REDUCED.of(setting.key(), own, used)));
+                        Severity.WARNING,
+                        FindingKind.NODE,
+                        StatusCode.RETENTION_REDUCED.of("key", setting.key(), "value", own, "used", used)));
             }
         }
         return findings;

@@ -197,7 +197,7 @@ class StoresTest {
             get(states.propose(
                     at(p),
                     new PartitionState(
-                            Phase.FAILED, 0, Origin.FETCH, -1, StatusCode.UNCLASSIFIED.of("why \u00fc " + p)),
+                            Phase.FAILED, 0, Origin.FETCH, -1, StatusCode.UNCLASSIFIED.of("text", "why \u00fc " + p)),
                     1));
         }
         long stopId = cluster.image().index();

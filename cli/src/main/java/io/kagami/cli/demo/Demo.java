@@ -292,7 +292,10 @@ public final class Demo implements AutoCloseable {
                 .map(source -> FindingKind.LAG.of(
                         Severity.ERROR,
                         source.getKey().topic(),
-                        StatusCode.OFFSET_NOT_REACHED.of(source.getKey().partition(), source.getValue())))
+                        StatusCode.WAITING.of(
+                                "reason",
+                                "partition " + source.getKey().partition() + " has not reached offset "
+                                        + source.getValue() + ", where the source ended before the mirror started")))
                 .toList();
     }
 

@@ -112,7 +112,7 @@ public final class LedgerRows {
 
     static String cut(Receipt.Cut cut) {
         return StatusCode.CUT_REACHED
-                        .of(LossText.durationRoundedUp(cut.ageMs()))
+                        .of("age", LossText.durationRoundedUp(cut.ageMs()))
                         .text()
                 + (cut.counted() ? "; " + StatusCode.CUT_COUNTED.of().text() : "");
     }

@@ -258,8 +258,7 @@ public final class SalvageAction extends MirrorAction {
     private static Optional<Long> value(TopicResult result, String name) {
         return result.causes().stream()
                 .filter(SalvageAction::isCount)
-                .flatMap(cause -> Stream.ofNullable(cause.values().get(name)))
-                .map(Long::valueOf)
+                .flatMap(cause -> cause.number(name).stream())
                 .findAny();
     }
 

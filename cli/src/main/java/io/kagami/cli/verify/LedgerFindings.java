@@ -35,14 +35,14 @@ final class LedgerFindings {
     List<MirrorFinding> findings() {
         List<MirrorFinding> findings = new ArrayList<>();
         gaps.forEach((partition, offset) -> {
-            Notice missed = StatusCode.TOMBSTONES_MISSED.of(partition.partition(), offset);
+            Notice missed = StatusCode.TOMBSTONES_MISSED.of("partition", partition.partition(), "offset", offset);
             findings.add(FindingKind.LEDGER.of(Severity.UNKNOWN, partition.topic(), missed));
         });
         if (!entriesByKind.isEmpty()) {
             String kinds = entriesByKind.entrySet().stream()
                     .map(kind -> kind.getValue() + " " + kind.getKey())
                     .collect(Collectors.joining(", "));
-            findings.add(FindingKind.LEDGER.of(Severity.WARNING, StatusCode.LOSSES_RECORDED.of(kinds)));
+            findings.add(FindingKind.LEDGER.of(Severity.WARNING, StatusCode.LOSSES_RECORDED.of("kinds", kinds)));
         }
         return findings;
     }

@@ -131,7 +131,9 @@ public final class Verification {
         try {
             findings.addAll(readLedger());
         } catch (Refused e) {
-            findings.add(FindingKind.LEDGER.of(Severity.UNKNOWN, StatusCode.LOSSES_UNKNOWN.of(e.getMessage())));
+            findings.add(FindingKind.LEDGER.of(
+                    Severity.UNKNOWN,
+                    StatusCode.NOT_CHECKED.of("reason", "recorded losses were not checked: " + e.getMessage())));
         }
         advancedAtMs = nowMs();
         while (inFlight > 0 || lanes.values().stream().anyMatch(lane -> !lane.ready.isEmpty()) || !delayed.isEmpty()) {

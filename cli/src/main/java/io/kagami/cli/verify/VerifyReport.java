@@ -38,11 +38,14 @@ public final class VerifyReport {
         if (scope.hasOffsets()
                 && isEqual()
                 && partitions.stream().allMatch(partition -> partition.comparedOffsets() == 0)) {
-            findings.add(FindingKind.NO_MATCH.of(Severity.UNKNOWN, StatusCode.NO_RECORD_SELECTED.of()));
+            findings.add(FindingKind.NO_MATCH.of(
+                    Severity.UNKNOWN,
+                    StatusCode.NOTHING_SELECTED.of("reason", "no mirrored record lies in the selected offsets")));
         }
         for (int number : new TreeSet<>(scope.partitions())) {
             if (partitions.stream().noneMatch(partition -> partition.range().partition() == number)) {
-                findings.add(FindingKind.NO_MATCH.of(Severity.UNKNOWN, StatusCode.NO_SUCH_PARTITION.of(number)));
+                findings.add(FindingKind.NO_MATCH.of(
+                        Severity.UNKNOWN, StatusCode.NO_SUCH_PARTITION.of("partition", number)));
             }
         }
         note(FindingKind.LAG, PartitionProgress::unmirroredOffsets, StatusCode.OFFSETS_NOT_MIRRORED);
@@ -54,7 +57,7 @@ public final class VerifyReport {
 
     private static MirrorFinding finding(PartitionProgress partition, ReplicaFinding found) {
         Notice notice = (found.differs() ? StatusCode.RECORDS_DIFFER : StatusCode.RECORDS_NOT_COMPARED)
-                .of(partition.range().partition(), found.offset(), found.text())
+                .of("partition", partition.range().partition(), "offset", found.offset(), "reason", found.text())
                 .with("broker", Json.known(found.broker()));
         Severity severity = found.differs() ? Severity.ERROR : Severity.UNKNOWN;
         return FindingKind.RECORDS.of(severity, partition.range().topic(), notice);
@@ -68,7 +71,8 @@ public final class VerifyReport {
         if (!names.isEmpty()) {
             String named = String.join(", ", names.subList(0, Math.min(NAMED_MAX, names.size())))
                     + (names.size() > NAMED_MAX ? " and " + (names.size() - NAMED_MAX) + " more" : "");
-            Notice notice = code.of(partitions.stream().mapToLong(count).sum());
+            Notice notice =
+                    code.of("count", partitions.stream().mapToLong(count).sum());
             findings.add(kind.of(Severity.WARNING, notice.with(Notice.SUBJECTS, named)));
         }
     }

@@ -115,7 +115,7 @@ public final class CutFacts {
     }
 
     private static long number(Notice notice, String name) {
-        return Long.parseLong(notice.values().get(name));
+        return notice.number(name).orElseThrow();
     }
 
     public static boolean has(List<Notice> notices, StatusCode code) {

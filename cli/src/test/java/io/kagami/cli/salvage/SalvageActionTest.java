@@ -15,10 +15,10 @@ class SalvageActionTest {
 
     @Test
     void onlyATopicWithNothingToAppendIsReportedApart() {
-        Notice none = StatusCode.TAIL_APPENDED.of(0);
+        Notice none = StatusCode.TAIL_APPENDED.of("records", 0);
 
         assertThat(isUnchanged(0, none)).isTrue();
-        assertThat(isUnchanged(0, StatusCode.TAIL_APPENDED.of(1))).isFalse();
+        assertThat(isUnchanged(0, StatusCode.TAIL_APPENDED.of("records", 1))).isFalse();
         assertThat(isUnchanged(0, none.with("bound", "at least"))).isFalse();
         assertThat(isUnchanged(1, none)).isFalse();
     }

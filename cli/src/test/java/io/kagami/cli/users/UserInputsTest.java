@@ -191,7 +191,7 @@ class UserInputsTest {
 
     @Test
     void aWarningAndAnInterruptionAreReported() throws IOException {
-        Notice warning = StatusCode.USER_IMPORT_REVOKES.of("billing");
+        Notice warning = StatusCode.USER_IMPORT_REVOKES.of("users", "billing");
         shell.cluster.answers.put(
                 PrivateApi.IMPORT_USERS, new ImportUsersResponse((short) 0, null, List.of(), List.of(warning)));
         String list = Files.writeString(dir.resolve("list"), LIST).toString();

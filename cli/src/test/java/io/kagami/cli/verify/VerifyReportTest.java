@@ -44,9 +44,9 @@ class VerifyReportTest {
         assertThat(report(ALL, partition).findings())
                 .extracting(MirrorFinding::notice)
                 .containsExactly(
-                        StatusCode.OFFSETS_NOT_MIRRORED.of(30).with(Notice.SUBJECTS, "t-0"),
-                        StatusCode.OFFSETS_BELOW_START.of(10).with(Notice.SUBJECTS, "t-0"),
-                        StatusCode.OFFSETS_DELETED.of(15).with(Notice.SUBJECTS, "t-0"));
+                        StatusCode.OFFSETS_NOT_MIRRORED.of("count", 30).with(Notice.SUBJECTS, "t-0"),
+                        StatusCode.OFFSETS_BELOW_START.of("count", 10).with(Notice.SUBJECTS, "t-0"),
+                        StatusCode.OFFSETS_DELETED.of("count", 15).with(Notice.SUBJECTS, "t-0"));
     }
 
     @Test
@@ -90,7 +90,8 @@ class VerifyReportTest {
 
         assertThat(report(scope, partition(scope, 0, 0, 0)).findings())
                 .singleElement()
-                .satisfies(finding -> assertThat(finding.notice()).isEqualTo(StatusCode.NO_SUCH_PARTITION.of(7)));
+                .satisfies(finding ->
+                        assertThat(finding.notice()).isEqualTo(StatusCode.NO_SUCH_PARTITION.of("partition", 7)));
     }
 
     @Test

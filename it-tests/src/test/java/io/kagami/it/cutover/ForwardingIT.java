@@ -127,18 +127,20 @@ class ForwardingIT {
         assertNotForwarded(topic);
         assertThat(sourceEnd(topic)).isOne();
 
-        Eventually.succeeds(SOON, () -> assertThat(kagami.audit("mirror.forward").stream()
-                        .map(line -> (Map<?, ?>) JsonText.read(line))
-                        .filter(event -> Map.of(topic, "NONE").equals(event.get("topics")))
-                        .map(event -> event.get("principal") + " " + event.get("options")))
-                .containsExactly("User:ANONYMOUS []", "User:ANONYMOUS [off]"));
+        Eventually.succeeds(
+                SOON,
+                () -> assertThat(kagami.audit("mirror.forward").stream()
+                                .map(line -> (Map<?, ?>) JsonText.read(line))
+                                .filter(event -> Map.of(topic, "NONE").equals(event.get("topics")))
+                                .map(event -> event.get("principal") + " " + event.get("options")))
+                        .containsExactly("User:ANONYMOUS []", "User:ANONYMOUS [off]"));
     }
 
     @Test
     void aTransactionalProducerIsRefusedWithTheRemedy() throws Exception {
         String topic = "transactional";
         forward(topic, Map.of());
-        Notice refusal = StatusCode.FORWARD_TRANSACTIONAL.of(topic);
+        Notice refusal = StatusCode.FORWARD_TRANSACTIONAL.of("topic", topic);
         assertThat(refusal.remedy()).contains(Remedy.MOVE_AT_DRAIN);
         assertThatThrownBy(() -> write(destination.with("transactional.id", "app"), topic))
                 .isInstanceOf(InvalidRequestException.class)
@@ -147,8 +149,10 @@ class ForwardingIT {
 
         operator.done(STOP_MIRROR_TOPICS, topic, topic, "drain", "timeout-ms=55000");
         write(destination.with("transactional.id", "app"), topic);
-        Eventually.succeeds(SOON, () -> assertThat(Reading.values(kagami.process(), topic, "read_committed"))
-                .hasSize(1));
+        Eventually.succeeds(
+                SOON,
+                () -> assertThat(Reading.values(kagami.process(), topic, "read_committed"))
+                        .hasSize(1));
     }
 
     @Test
@@ -173,8 +177,9 @@ class ForwardingIT {
             assertThat(failed.errorCode()).isNotZero();
             TopicResult plan = operator.tell(STOP_MIRROR_TOPICS, topic, topic, "drain", "dry-run")
                     .get(0);
-            assertThat(List.of(failed, plan)).allSatisfy(result -> assertThat(cause(result, StatusCode.DIRECT_WRITERS))
-                    .containsEntry("producerIds", Long.toString(id)));
+            assertThat(List.of(failed, plan))
+                    .allSatisfy(result -> assertThat(cause(result, StatusCode.DIRECT_WRITERS))
+                            .containsEntry("producerIds", Long.toString(id)));
             assertThat(operator.describe(topic).forwards())
                     .flatMap(ForwardedTopic::directProducers)
                     .containsExactly(id);

@@ -203,8 +203,9 @@ class ShareGroupsIT {
     private static void assertRepeats(Cli.Result result, List<Delivery> again, long first) {
         assertThat(again).map(Delivery::offset).contains(first + RELEASED).doesNotHaveDuplicates();
         assertThat(result.out())
-                .contains(
-                        StatusCode.SHARE_REPEATS.of(again.size() - 1, "starts").text());
+                .contains(StatusCode.SHARE_REPEATS
+                        .of("records", again.size() - 1, "groups", "starts")
+                        .text());
     }
 
     @Test
@@ -234,7 +235,7 @@ class ShareGroupsIT {
         commands.run("resume", List.of("resumed"));
         awaitUnsynced("stopped");
         assertThat(commands.run("failover", List.of("stopped")).out())
-                .contains(StatusCode.SHARE_GROUPS.of("stopped").text());
+                .contains(StatusCode.SHARE_GROUPS.of("groups", "stopped").text());
         drain("resumed");
         assertThat(pending(Side.KAGAMI, "resumed")).map(Delivery::offset).contains((long) RELEASED);
     }
@@ -299,8 +300,9 @@ class ShareGroupsIT {
                     .containsExactlyElementsOf(
                             LongStream.range(ROUND, 2 * ROUND).boxed().toList());
         }
-        Eventually.succeeds(Duration.ofSeconds(60), () -> assertThat(startOffsetOnKafka("moving", 0))
-                .isEqualTo(2 * ROUND));
+        Eventually.succeeds(
+                Duration.ofSeconds(60),
+                () -> assertThat(startOffsetOnKafka("moving", 0)).isEqualTo(2 * ROUND));
         assertThat(pending(Side.KAFKA, "moving")).isEmpty();
     }
 

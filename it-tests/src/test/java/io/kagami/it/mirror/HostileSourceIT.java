@@ -409,7 +409,7 @@ class HostileSourceIT extends OnScriptedSource {
                     () -> assertThat(described(1).notes()).anySatisfy(note -> {
                         assertThat(Notices.values(note, StatusCode.BROKER_NOT_RESPONDING))
                                 .containsEntry("broker", "2");
-                        assertThat(note.values().get("reason")).contains("the source advertises this address", where);
+                        assertThat(note.values().get("reason")).contains("the cluster advertises this address", where);
                     }));
             assertThat(described(1).destinationOffset()).isEqualTo(3);
             becomes(0, p -> p.destinationOffset() == topic.log(0).end);

@@ -74,8 +74,15 @@ class InspectionClusterIT {
             Eventually.succeeds(KagamiCluster.SOON, () -> run(3, "--check").ok());
 
             TestAcls.create(nodes.admin(), "DENY app READ TOPIC " + TOPIC);
-            Eventually.succeeds(KagamiCluster.SOON, () -> assertThat(fails(3, "--verify"))
-                    .contains("ACLS: " + StatusCode.EXTRA_DENIES.of("").text(), "User:app"));
+            Eventually.succeeds(
+                    KagamiCluster.SOON,
+                    () -> assertThat(fails(3, "--verify"))
+                            .contains(
+                                    "ACLS: "
+                                            + StatusCode.EXTRA_DENIES
+                                                    .of("acls", "")
+                                                    .text(),
+                                    "User:app"));
             TestAcls.delete(nodes.admin(), "DENY app READ TOPIC " + TOPIC);
             Eventually.succeeds(KagamiCluster.SOON, () -> run(3, "--verify").ok());
 
@@ -86,26 +93,29 @@ class InspectionClusterIT {
             assertThat(fails(leader, "--verify --rate 400K"))
                     .contains(
                             StatusCode.RECORDS_DIFFER
-                                    .of(0, onFollower, "")
+                                    .of("partition", 0, "offset", onFollower, "reason", "")
                                     .with("broker", follower)
                                     .text(),
                             StatusCode.RECORDS_DIFFER
-                                    .of(0, onLeader, "")
+                                    .of("partition", 0, "offset", onLeader, "reason", "")
                                     .with("broker", leader)
                                     .text(),
                             "2 differences found.");
 
             nodes.node(follower).sigterm();
-            Eventually.succeeds(KagamiCluster.SOON, () -> assertThat(fails(leader, "--verify --partitions 1"))
-                    .contains(
-                            StatusCode.RECORDS_NOT_COMPARED
-                                    .of(1, 0, "the broker is not running")
-                                    .with("broker", follower)
-                                    .text(),
-                            "The verification is incomplete."));
-            Eventually.succeeds(KagamiCluster.SOON, () -> assertThat(
-                            run(leader, "--check").ok().out())
-                    .contains(StatusCode.UNDER_REPLICATED.of().text()));
+            Eventually.succeeds(
+                    KagamiCluster.SOON,
+                    () -> assertThat(fails(leader, "--verify --partitions 1"))
+                            .contains(
+                                    StatusCode.RECORDS_NOT_COMPARED
+                                            .of("partition", 1, "offset", 0, "reason", "the broker is not running")
+                                            .with("broker", follower)
+                                            .text(),
+                                    "The verification is incomplete."));
+            Eventually.succeeds(
+                    KagamiCluster.SOON,
+                    () -> assertThat(run(leader, "--check").ok().out())
+                            .contains(StatusCode.UNDER_REPLICATED.of().text()));
         }
     }
 }

@@ -72,7 +72,7 @@ class InspectionIT {
 
     private static String differs(int partition, long offset, String reason) {
         return StatusCode.RECORDS_DIFFER
-                .of(partition, offset, reason)
+                .of("partition", partition, "offset", offset, "reason", reason)
                 .with("broker", 1)
                 .text();
     }
@@ -138,10 +138,14 @@ class InspectionIT {
         SegmentDamage.removeBatch(kagami, "damaged-keys-0", 2);
         SegmentDamage.removeBatch(kagami, "damaged-keys-0", 0);
         kagami.start();
-        Eventually.succeeds(SOON, () -> assertThat(fails("--verify --mirror damaged-keys"))
-                .contains(differs(0, 2, "the replica lacks this record")));
-        Eventually.succeeds(SOON, () -> assertThat(fails("--verify --mirror damaged"))
-                .contains(differs(1, missing, "the replica lacks"), "1 difference found."));
+        Eventually.succeeds(
+                SOON,
+                () -> assertThat(fails("--verify --mirror damaged-keys"))
+                        .contains(differs(0, 2, "the replica lacks this record")));
+        Eventually.succeeds(
+                SOON,
+                () -> assertThat(fails("--verify --mirror damaged"))
+                        .contains(differs(1, missing, "the replica lacks"), "1 difference found."));
     }
 
     @Test
@@ -204,11 +208,12 @@ class InspectionIT {
             }
         });
         try {
-            Eventually.within(SOON).until(() -> destination
-                    .mirrors("--verify", "--mirror", topic, "--json")
-                    .ok()
-                    .out()
-                    .contains(StatusCode.BATCHES_COMPACTED.name()));
+            Eventually.within(SOON)
+                    .until(() -> destination
+                            .mirrors("--verify", "--mirror", topic, "--json")
+                            .ok()
+                            .out()
+                            .contains(StatusCode.BATCHES_COMPACTED.name()));
         } finally {
             done.set(true);
             writing.join();
@@ -234,10 +239,13 @@ class InspectionIT {
                     .contains("abandoned-group (abandoned-0 at 12, source 2)");
             kagami.mirrors("--recover", "--recopy", "--mirror", topic, "--topics", topic)
                     .ok();
-            Eventually.succeeds(SOON, () -> assertThat(
-                            run("--verify --compacted --mirror " + topic).ok().out())
-                    .contains("(1 FAILBACK_CUT)")
-                    .containsPattern("abandoned +1 +8 "));
+            Eventually.succeeds(
+                    SOON,
+                    () -> assertThat(run("--verify --compacted --mirror " + topic)
+                                    .ok()
+                                    .out())
+                            .contains("(1 FAILBACK_CUT)")
+                            .containsPattern("abandoned +1 +8 "));
 
             // If the periodic refresh adds the partition before the check, the source grows again.
             Eventually.succeeds(SOON, () -> {
@@ -248,7 +256,7 @@ class InspectionIT {
                             .all());
                 }
                 assertThat(Notices.findings(fails("--check --json --mirror " + topic)))
-                        .contains(StatusCode.PARTITION_COUNT.of(mirrored + 1, mirrored));
+                        .contains(StatusCode.PARTITION_COUNT.of("source", mirrored + 1, "destination", mirrored));
             });
         }
     }
@@ -256,16 +264,20 @@ class InspectionIT {
     @Test
     void checkSaysWhyAMirrorIsNotReadyAndVerifyStopsAtTheFailover() {
         mirror("checked");
-        Eventually.succeeds(SOON, () -> assertThat(
-                        run("--check --mirror checked --max-lag 0").ok().out())
-                .contains("is ready for failover: 1 topic, 2 partitions"));
+        Eventually.succeeds(
+                SOON,
+                () -> assertThat(
+                                run("--check --mirror checked --max-lag 0").ok().out())
+                        .contains("is ready for failover: 1 topic, 2 partitions"));
 
         try (Operator operator = new Operator(kagami)) {
             operator.done(PrivateApi.PAUSE_MIRROR_TOPICS, "checked", "checked");
             Stream.of(0, 1)
-                    .forEach(id -> operator.becomes("checked", "checked", id, partition -> partition
-                            .state()
-                            .equals("PAUSED")));
+                    .forEach(id -> operator.becomes(
+                            "checked",
+                            "checked",
+                            id,
+                            partition -> partition.state().equals("PAUSED")));
             Fill.batches(source, "checked", 2, 1);
             assertThat(fails("--check --mirror checked --max-lag 3600"))
                     .contains("NOT ready", "STATE: checked-0, checked-1: PAUS");
@@ -275,7 +287,7 @@ class InspectionIT {
         assertThat(run("--verify --mirror checked").ok().out())
                 .containsPattern("checked +2 +100 ")
                 .contains(
-                        StatusCode.OFFSETS_NOT_MIRRORED.of(10).text(),
+                        StatusCode.OFFSETS_NOT_MIRRORED.of("count", 10).text(),
                         StatusCode.FAILED_OVER.of().text());
     }
 }

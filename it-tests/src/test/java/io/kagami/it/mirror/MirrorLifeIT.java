@@ -235,7 +235,7 @@ class MirrorLifeIT extends OnScriptedSource {
         mirrored();
         source.change(() -> topic.logs.subList(1, 3).clear());
         MirrorPartitionDescription failed = becomes(1, OnScriptedSource::failedForGood);
-        assertThat(failed.error()).isEqualTo(StatusCode.PARTITIONS_REMOVED.of(1, 3));
+        assertThat(failed.error()).isEqualTo(StatusCode.PARTITIONS_REMOVED.of("source", 1, "destination", 3));
         assertThat(failed.destinationOffset()).isEqualTo(lost.end);
         source.change(() -> topic.log(0).append(1));
         becomes(0, p -> p.destinationOffset() == 4 && isMirroring(p));
@@ -284,7 +284,8 @@ class MirrorLifeIT extends OnScriptedSource {
         assertThat(operator.refused(PrivateApi.RESUME_MIRROR_TOPICS, mirror, topic.name))
                 .contains("retention.gap.policy is halt");
         MirrorPartitionDescription failed = becomes(0, OnScriptedSource::failedForGood);
-        assertThat(failed.error()).isEqualTo(StatusCode.RETENTION_GAP_HALTED.of(3, 8, mirror));
+        assertThat(failed.error())
+                .isEqualTo(StatusCode.RETENTION_GAP_HALTED.of("firstOffset", 3, "lastOffset", 8, "mirror", mirror));
         assertThat(failed.destinationStartOffset()).isZero();
         assertThat(failed.destinationOffset()).isEqualTo(3);
         assertThat(operator.refused(PrivateApi.RECOVER_MIRROR_TOPICS, mirror, topic.name))
@@ -413,10 +414,12 @@ class MirrorLifeIT extends OnScriptedSource {
                 operator.becomes(mirror, many.name, 500, p -> p.state().equals("FAILED") && p.retryAttempt() > 1);
         assertThat(failed.error().code()).isEqualTo("CORRUPT_BATCH");
         source.change(() -> many.logs.forEach(log -> log.append(1)));
-        Eventually.succeeds(SOON, () -> assertThat(operator.partitions(mirror, many.name))
-                .filteredOn(p -> p.partition() != 500)
-                .hasSize(999)
-                .allMatch(p -> isMirroring(p) && p.destinationOffset() == 4));
+        Eventually.succeeds(
+                SOON,
+                () -> assertThat(operator.partitions(mirror, many.name))
+                        .filteredOn(p -> p.partition() != 500)
+                        .hasSize(999)
+                        .allMatch(p -> isMirroring(p) && p.destinationOffset() == 4));
         assertThat(described(500).destinationOffset()).isEqualTo(3);
     }
 
@@ -459,7 +462,7 @@ class MirrorLifeIT extends OnScriptedSource {
         });
         MirrorPartitionDescription failed =
                 operator.becomes(mirror, secret.name, 0, p -> p.state().equals("FAILED"));
-        assertThat(failed.error()).isEqualTo(StatusCode.READ_DENIED.of(secret.name));
+        assertThat(failed.error()).isEqualTo(StatusCode.READ_DENIED.of("topic", secret.name));
         source.change(() -> topic.log(0).append(2));
         mirrored();
         source.honest();
@@ -559,11 +562,13 @@ class MirrorLifeIT extends OnScriptedSource {
         mirrorIt();
         Eventually.succeeds(
                 SOON, () -> assertThat(overrides(topic.name)).isEqualTo(Map.of("max.message.bytes", "2000000")));
-        Eventually.succeeds(SOON, () -> assertThat(operator.describe(mirror).syncs())
-                .filteredOn(sync -> sync.name().equals("configs"))
-                .singleElement()
-                .satisfies(sync -> assertThat(sync.notes() + " " + sync.errorMessage())
-                        .contains("segment.bytes", "retention.ms", "from.a.later.kafka", "cleanup.policy")));
+        Eventually.succeeds(
+                SOON,
+                () -> assertThat(operator.describe(mirror).syncs())
+                        .filteredOn(sync -> sync.name().equals("configs"))
+                        .singleElement()
+                        .satisfies(sync -> assertThat(sync.notes() + " " + sync.errorMessage())
+                                .contains("segment.bytes", "retention.ms", "from.a.later.kafka", "cleanup.policy")));
         assertThat(described(0).state()).isEqualTo("MIRRORING");
     }
 
@@ -616,8 +621,9 @@ class MirrorLifeIT extends OnScriptedSource {
         assertThat(Eventually.ends(kagami.bootstrap(), List.of(topic.name)).values())
                 .containsOnly(3L + open + open + 1 + 1);
         List<?> partitions = (List<?>) operator.receipts(topic.name).get(0).get("partitions");
-        assertThat(partitions).allSatisfy(p -> assertThat((List<?>) ((Map<?, ?>) p).get("aborted"))
-                .hasSize(open));
+        assertThat(partitions)
+                .allSatisfy(p ->
+                        assertThat((List<?>) ((Map<?, ?>) p).get("aborted")).hasSize(open));
     }
 
     private static short produce(String topic, MemoryRecords batch) {

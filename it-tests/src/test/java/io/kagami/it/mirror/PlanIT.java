@@ -59,13 +59,15 @@ class PlanIT {
             assertThat(fails(plan + "all,hidden,nothing.*"))
                     .contains(
                             "MISSING_ACL: topic unreadable: "
-                                    + StatusCode.TOPIC_DENIED.of("READ").text(),
+                                    + StatusCode.TOPIC_DENIED
+                                            .of("operations", "READ")
+                                            .text(),
                             "MISSING_ACL: topic hidden: ",
                             "NAME_CLASH: topic clash: ",
                             "NO_MATCH: topic nothing.*: ",
                             "MISSING_ACL: topic no-configs: "
                                     + StatusCode.CONFIGS_WOULD_NOT_SYNC.of().text(),
-                            StatusCode.SIZE_UNKNOWN.of("").text(),
+                            StatusCode.SIZE_UNKNOWN.of("reason", "").text(),
                             "4 problems")
                     .containsPattern("healthy +CREATE");
 
@@ -81,7 +83,7 @@ class PlanIT {
             kagami.mirrors("--create", "--mirror", "prod", "--mirror-config", config.toString())
                     .ok();
             assertThat(fails("--plan --mirror prod --topics unreadable"))
-                    .contains(StatusCode.TOPIC_DENIED.of("READ").text());
+                    .contains(StatusCode.TOPIC_DENIED.of("operations", "READ").text());
             kagami.startTopics("prod", "healthy");
             Eventually.mirrored(SOON, source.plaintext(), kagami.bootstrap(), List.of("healthy"));
             assertThat(kagami.mirrors("--verify", "--mirror", "prod").ok().out())
@@ -98,8 +100,8 @@ class PlanIT {
                 .with("acls.exclude", "*")
                 .write(source.dir());
         String[] plan = ("--plan --mirror cut --mirror-config " + config + " --topics paid").split(" ");
-        String offsets = StatusCode.CUT_DENIED.of("__consumer_offsets").cause();
-        String states = StatusCode.CUT_DENIED.of("__transaction_state").cause();
+        String offsets = StatusCode.CUT_DENIED.of("name", "__consumer_offsets").cause();
+        String states = StatusCode.CUT_DENIED.of("name", "__transaction_state").cause();
         source.grant("mirror", "__transaction_state", AclOperation.DESCRIBE);
         source.awaitMetadata();
         assertThat(kagami.mirrors(plan).ok().out()).contains(offsets, states);
@@ -124,6 +126,8 @@ class PlanIT {
         }
         assertThat(fails("--plan --mirror prod --source " + unreachable))
                 .contains("SOURCE: "
-                        + StatusCode.SOURCE_UNUSABLE.of(unreachable, "").text());
+                        + StatusCode.SOURCE_UNUSABLE
+                                .of("source", unreachable, "reason", "")
+                                .text());
     }
 }

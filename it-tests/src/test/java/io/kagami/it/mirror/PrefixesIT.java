@@ -142,7 +142,8 @@ class PrefixesIT {
         mirrors("create eu --mirror-config " + file(eu.bootstrap(), "eu.")).ok();
         awaitCopy(eu, "eu.");
         Eventually.succeeds(
-                SOON, () -> assertThat(mirrors("plan us --json --mirror-config " + file(toUs.bootstrap(), "us."))
+                SOON,
+                () -> assertThat(mirrors("plan us --json --mirror-config " + file(toUs.bootstrap(), "us."))
                                 .ok()
                                 .out())
                         .contains(StatusCode.PREFIX_EFFECT.name(), StatusCode.PREFIX_OPEN.name()));
@@ -211,7 +212,7 @@ class PrefixesIT {
         try (Operator operator = new Operator(kagami.node(1))) {
             for (PrivateApi command : List.of(PrivateApi.START_MIRROR_TOPICS, PrivateApi.STOP_MIRROR_TOPICS)) {
                 assertThat(operator.tell(command, "us", ORDERS).get(0).causes())
-                        .containsExactly(StatusCode.PREFIX_MISSING.of("us."));
+                        .containsExactly(StatusCode.PREFIX_MISSING.of("prefix", "us."));
             }
         }
     }
@@ -274,9 +275,12 @@ class PrefixesIT {
         try (Admin source = Fill.admin(us.bootstrap());
                 Admin admin = Fill.admin(kagami.bootstrap())) {
             Fill.get(source.deleteTopics(List.of(ORDERS)).all());
-            Eventually.succeeds(SOON, () -> assertThat(
-                            mirrors("kept us --topics us.orders --json").ok().out())
-                    .containsPattern("\"undoable\": *false"));
+            Eventually.succeeds(
+                    SOON,
+                    () -> assertThat(mirrors("kept us --topics us.orders --json")
+                                    .ok()
+                                    .out())
+                            .containsPattern("\"undoable\": *false"));
 
             mirrors("create back --source " + us.bootstrap()).ok();
             mirrors("push back --topics eu.orders --yes").ok();

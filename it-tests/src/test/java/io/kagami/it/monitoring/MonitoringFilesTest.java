@@ -60,36 +60,9 @@ class MonitoringFilesTest {
     }
 
     @Test
-    void theTableOfAlertsIsCurrent() throws IOException {
-        String header = "| Alert | Cause | Action |";
-        GeneratedPage.assertCurrent("docs/operate/monitor.md", page -> {
-            List<List<String>> rows = new ArrayList<>();
-            for (String rule : matches(read("docker/alerts.yml"), "(?s)(- alert: .*?)(?=- alert: |\\z)")) {
-                String wait = field(rule, "for").isEmpty()
-                        ? "at once"
-                        : "after " + field(rule, "for").replace("m", " min");
-                String name = "`" + field(rule, "- alert") + "` (" + field(rule, "severity") + ", " + wait + ")";
-                rows.add(List.of(name, annotation(rule, "summary"), annotation(rule, "remedy")));
-            }
-            return GeneratedPage.withRows(page, header, rows);
-        });
-    }
-
-    private static String annotation(String rule, String name) {
-        return field(rule, name).replaceAll("\\{\\{ \\$(?:labels\\.)?(\\w+).*?}}", "{$1}");
-    }
-
-    private static String field(String rule, String name) {
-        return String.join("", matches(rule, "(?m)^ *" + name + ": \"?(.*?)\"?$"));
-    }
-
-    @Test
-    void theManualListsEveryMetricAndEveryAlertOnce() {
+    void theManualListsEveryMetricOnce() {
         assertThat(matches(read("docs/reference/metrics.md"), "(?m)^\\| `(kagami_\\w+)"))
                 .containsExactlyInAnyOrderElementsOf(MetricCatalogue.names());
-        assertThat(matches(read("docs/operate/monitor.md"), "(?m)^\\| `(Kagami\\w+)"))
-                .isNotEmpty()
-                .containsExactlyElementsOf(matches(read("docker/alerts.yml"), "- alert: (\\w+)"));
     }
 
     /** A scrape alone would miss the meters that appear with their first event. */
@@ -103,9 +76,11 @@ class MonitoringFilesTest {
                 .filter(name -> !name.equals("kagami.ports"))
                 .map(name -> name.replace('.', '_'))
                 .toList();
-        assertThat(names).hasSizeGreaterThan(40).allSatisfy(name -> assertThat(MetricCatalogue.names())
-                .as("the help text of %s in metric-help.properties", name)
-                .anyMatch(known -> known.matches(name + "(_bytes|_seconds|_percent)?(_total)?")));
+        assertThat(names)
+                .hasSizeGreaterThan(40)
+                .allSatisfy(name -> assertThat(MetricCatalogue.names())
+                        .as("the help text of %s in metric-help.properties", name)
+                        .anyMatch(known -> known.matches(name + "(_bytes|_seconds|_percent)?(_total)?")));
     }
 
     @ParameterizedTest

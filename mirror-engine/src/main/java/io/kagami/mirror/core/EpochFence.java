@@ -44,7 +44,7 @@ public final class EpochFence {
 
     /** Null, or why a source epoch can't be followed at the start of a partition. */
     public static Notice refusal(int sourceEpoch) {
-        return sourceEpoch > EPOCH_MAX ? StatusCode.EPOCH_TOO_HIGH.of(sourceEpoch, EPOCH_MAX) : null;
+        return sourceEpoch > EPOCH_MAX ? StatusCode.EPOCH_TOO_HIGH.of("epoch", sourceEpoch, "limit", EPOCH_MAX) : null;
     }
 
     /**
@@ -58,7 +58,10 @@ public final class EpochFence {
             return new Verdict(Action.FAIL, -1, refusal(source));
         }
         if (Math.subtractExact((long) source, localEpoch) > JUMP_MAX) {
-            return new Verdict(Action.FAIL, -1, StatusCode.EPOCH_JUMPED.of(source, localEpoch, JUMP_MAX));
+            return new Verdict(
+                    Action.FAIL,
+                    -1,
+                    StatusCode.EPOCH_JUMPED.of("epoch", source, "destination", localEpoch, "limit", JUMP_MAX));
         }
         int target = initial(source);
         if (batchEpoch > localEpoch) {

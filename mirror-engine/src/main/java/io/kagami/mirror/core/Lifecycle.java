@@ -118,7 +118,14 @@ public final class Lifecycle {
             return go(s, LOG_ALIGNMENT, causeOnRetry(s.origin()), 0, null, new Effect.Align());
         }
         if (s.origin() == FAILURE || (s.origin() == ALIGNMENT && s.error() != null)) {
-            return go(s, FAILED, ALIGNMENT, -1, s.error() == null ? StatusCode.FAILED_BEFORE_PAUSE.of() : s.error());
+            return go(
+                    s,
+                    FAILED,
+                    ALIGNMENT,
+                    -1,
+                    s.error() == null
+                            ? StatusCode.PARTITION_ERROR.of("reason", "the partition had failed before it was paused")
+                            : s.error());
         }
         return go(s, LOG_ALIGNMENT, null, 0, null, new Effect.Align());
     }

@@ -63,8 +63,9 @@ public final class LoopRules {
         loop.add(own);
         String hops = String.join(" -> ", loop);
         if (own.equals(path.get(path.size() - 1))) {
-            return Optional.of(Failure.permanent(StatusCode.REVERSE_MIRROR.of(topic, view.mirror(), hops)));
+            return Optional.of(Failure.permanent(
+                    StatusCode.REVERSE_MIRROR.of("topic", topic, "mirror", view.mirror(), "path", hops)));
         }
-        return Optional.of(Failure.permanent(StatusCode.MIRROR_LOOP.of(topic, hops)));
+        return Optional.of(Failure.permanent(StatusCode.MIRROR_LOOP.of("topic", topic, "path", hops)));
     }
 }

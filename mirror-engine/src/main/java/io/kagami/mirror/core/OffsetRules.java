@@ -71,7 +71,7 @@ public final class OffsetRules {
         if (answer.epoch() < 0 || answer.endOffset() < 0) {
             int undefined = f.undefinedBefore() + 1;
             return undefined >= UNDEFINED_MAX
-                    ? new Verdict.Failed(Failure.permanent(StatusCode.EPOCH_UNKNOWN.of(f.lastEpoch())))
+                    ? new Verdict.Failed(Failure.permanent(StatusCode.EPOCH_UNKNOWN.of("epoch", f.lastEpoch())))
                     : new Verdict.AskAgain(undefined);
         }
         if (answer.epoch() == f.lastEpoch() && answer.endOffset() >= f.localEnd()) {

@@ -21,7 +21,9 @@ public final class PatternAdvice {
 
     public static Optional<Notice> globWarning(String key, String pattern) {
         return globAsRegex(pattern)
-                .map(regex -> StatusCode.PATTERN_GLOB.of(key, pattern, regex).map(Printable::text));
+                .map(regex -> StatusCode.PATTERN_GLOB
+                        .of("config", key, "pattern", pattern, "regex", regex)
+                        .map(Printable::text));
     }
 
     /** An error for a valid pattern that no topic name could match. */
@@ -42,8 +44,10 @@ public final class PatternAdvice {
         }
         Optional<String> meant = globAsRegex(pattern);
         boolean quoted = meant.isEmpty() && (pattern.startsWith("\"") || pattern.startsWith("'"));
-        Notice unmatched =
-                (quoted ? StatusCode.PATTERN_QUOTED : StatusCode.PATTERN_UNMATCHED).of(key, pattern, subject);
-        return Optional.of(unmatched.with("regex", meant.orElse(null)).map(Printable::text));
+        Notice unmatched = StatusCode.PATTERN_UNMATCHED
+                .of("config", key, "pattern", pattern, "subject", subject)
+                .with("reason", quoted ? "its quotes are part of the pattern" : null);
+        return Optional.of(
+                unmatched.with("regex", quoted ? null : meant.orElse(null)).map(Printable::text));
     }
 }

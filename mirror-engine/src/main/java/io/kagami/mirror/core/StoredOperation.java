@@ -78,7 +78,8 @@ public record StoredOperation(MirrorOperation status, OperationRequest request, 
     public static Optional<Notice> startingPush(String mirror, Stream<StoredOperation> operations, String topic) {
         return operations
                 .filter(operation -> operation.startsPushOf(topic))
-                .map(operation -> StatusCode.PUSH_STARTING.of(operation.status().id(), mirror))
+                .map(operation -> StatusCode.PUSH_STARTING.of(
+                        "operation", operation.status().id(), "mirror", mirror))
                 .findFirst();
     }
 }

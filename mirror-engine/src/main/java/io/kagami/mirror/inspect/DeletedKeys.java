@@ -92,7 +92,12 @@ final class DeletedKeys {
                     Severity.UNKNOWN,
                     range.topic(),
                     StatusCode.RECORDS_NOT_COMPARED.of(
-                            range.partition(), Math.max(0, range.sourceStartOffset()), first.error())));
+                            "partition",
+                            range.partition(),
+                            "offset",
+                            Math.max(0, range.sourceStartOffset()),
+                            "reason",
+                            first.error())));
         }
         if (first.offset() < 0 || offset >= range.startOffset()) {
             return Optional.empty();
@@ -101,8 +106,11 @@ final class DeletedKeys {
                 Severity.ERROR,
                 range.topic(),
                 StatusCode.RECORDS_DIFFER.of(
+                        "partition",
                         range.partition(),
+                        "offset",
                         offset,
+                        "reason",
                         "the destination has deleted the records below offset " + range.startOffset()
                                 + ", which the source still has and the topic's retention would keep")));
     }

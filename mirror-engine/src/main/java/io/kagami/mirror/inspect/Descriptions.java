@@ -129,21 +129,25 @@ public final class Descriptions {
 
     private List<Notice> notes(StatusSnapshot statuses, List<Notice> others) {
         List<Notice> notes = new ArrayList<>();
-        mirror.cluster().quorumProblem().map(StatusCode.QUORUM_UNAVAILABLE::of).ifPresent(notes::add);
+        mirror.cluster()
+                .quorumProblem()
+                .map(StatusCode.QUORUM_UNAVAILABLE::about)
+                .ifPresent(notes::add);
         StopRules.waitingFor(mirror.cluster().topicsOf(mirror.name()).stream()
                         .filter(topic -> topic.role().isStopping())
                         .flatMap(topic -> statuses.of(topic.name()).stream()))
                 .ifPresent(notes::add);
         assessor.cuts().waitingFor().ifPresent(notes::add);
         notes.addAll(source.notes());
-        mirror.cluster().fullDisks().ifPresent(disks -> notes.add(StatusCode.DISK_FULL.of(disks)));
+        mirror.cluster().fullDisks().ifPresent(disks -> notes.add(StatusCode.DISK_FULL.of("disks", disks)));
         statuses.all()
                 .map(part -> part.fetch().slowedBy())
                 .filter(Objects::nonNull)
                 .distinct()
                 .forEach(notes::add);
         notes.addAll(statuses.notes());
-        addShared(notes, statuses, part -> part.isUnknown() ? StatusCode.STATE_UNKNOWN.of(part.note()) : null);
+        addShared(
+                notes, statuses, part -> part.isUnknown() ? StatusCode.STATE_UNKNOWN.of("reason", part.note()) : null);
         notes.addAll(others);
         Notice offline = StatusCode.NOT_MIRRORING.of();
         addShared(

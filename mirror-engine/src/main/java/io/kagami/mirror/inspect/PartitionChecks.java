@@ -75,7 +75,7 @@ final class PartitionChecks {
                 .forEach(notice -> found.ofTopic().add(FindingKind.RECORDS.of(Severity.ERROR, topic.name(), notice)));
         int onSource = source.partitions(topic.name());
         if (onSource > topic.partitions()) {
-            Notice counts = StatusCode.PARTITION_COUNT.of(onSource, topic.partitions());
+            Notice counts = StatusCode.PARTITION_COUNT.of("source", onSource, "destination", topic.partitions());
             found.ofTopic().add(FindingKind.NOT_MIRRORED.of(Severity.ERROR, topic.name(), counts));
         }
         if (!found.isEmpty()) {
@@ -95,7 +95,8 @@ final class PartitionChecks {
         if (part.reportedPhase() != Phase.MIRRORING
                 || part.log().isEmpty()
                 || (lag < 0 && mirror.cluster().lacksSpace(id))) {
-            Notice state = StatusCode.PARTITION_STATE.of(part.stateName()).with("details", part.text());
+            Notice state =
+                    StatusCode.PARTITION_STATE.of("state", part.stateName()).with("details", part.text());
             found.states().add(new Problem(state, id.toString()));
             return;
         }

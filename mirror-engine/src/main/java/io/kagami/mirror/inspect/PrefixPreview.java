@@ -29,9 +29,13 @@ record PrefixPreview(MirrorContext mirror, List<String> topics) {
         if (mirror.config().prefix().isEmpty() || topics.isEmpty()) {
             return CompletableFuture.completedFuture(findings);
         }
-        warn(findings, FindingKind.ACLS, openTopics(), names -> StatusCode.PREFIX_OPEN
-                .of(names)
-                .with("prefix", mirror.config().prefix().text()));
+        warn(
+                findings,
+                FindingKind.ACLS,
+                openTopics(),
+                names -> StatusCode.PREFIX_OPEN
+                        .of("topics", names)
+                        .with("prefix", mirror.config().prefix().text()));
         warn(
                 findings,
                 FindingKind.MIRROR_CONFIG,
@@ -67,7 +71,7 @@ record PrefixPreview(MirrorContext mirror, List<String> topics) {
     }
 
     private Notice effect(String text) {
-        return StatusCode.PREFIX_EFFECT.of(mirror.config().prefix().text(), text);
+        return StatusCode.PREFIX_EFFECT.of("prefix", mirror.config().prefix().text(), "effect", text);
     }
 
     private List<String> openTopics() {

@@ -89,7 +89,7 @@ public final class ReadinessCheck {
     private TopicSelection selection;
     private List<LocalTopic> active;
     private Set<String> sourceTopics = Set.of();
-    private Notice sourceProblem = StatusCode.SOURCE_TIMED_OUT.of(SOURCE_TIMEOUT_MS / 1000);
+    private Notice sourceProblem = StatusCode.SOURCE_TIMED_OUT.of("seconds", SOURCE_TIMEOUT_MS / 1000);
     private Upstream upstream = Upstream.NONE;
     private Set<String> compared = Set.of();
 
@@ -145,7 +145,8 @@ public final class ReadinessCheck {
         CompletableFuture<Void> read = Stages.branch(
                 topics,
                 this::onTopics,
-                failure -> Stages.after(() -> sourceProblem = StatusCode.TOPICS_UNREADABLE.of(Texts.reason(failure))));
+                failure -> Stages.after(
+                        () -> sourceProblem = StatusCode.TOPICS_UNREADABLE.of("reason", Texts.reason(failure))));
         return mirror.flow().within(SOURCE_TIMEOUT_MS, read, null).thenCompose(done -> readDestination());
     }
 
@@ -216,7 +217,9 @@ public final class ReadinessCheck {
                         .thenCompose(done -> countSelectedLosses(flow))),
                 counted -> {},
                 failure -> add(
-                        Severity.WARNING, FindingKind.LEDGER, StatusCode.LEDGER_UNREADABLE.of(Texts.reason(failure))));
+                        Severity.WARNING,
+                        FindingKind.LEDGER,
+                        StatusCode.LEDGER_UNREADABLE.of("reason", Texts.reason(failure))));
     }
 
     private CompletableFuture<CheckClusterMirrorResponse> readDestination() {
@@ -303,7 +306,9 @@ public final class ReadinessCheck {
                 mirror.flow().resume(Defects.read(mirror, active, Wait.BRIEFLY)),
                 found -> defects = found,
                 failure -> add(
-                        Severity.ERROR, FindingKind.RECORDS, StatusCode.LEDGER_UNREADABLE.of(Texts.reason(failure))));
+                        Severity.ERROR,
+                        FindingKind.RECORDS,
+                        StatusCode.LEDGER_UNREADABLE.of("reason", Texts.reason(failure))));
     }
 
     /** A failover loses nothing more of a topic that the source has deleted, but all of one that it has created again. */
@@ -316,7 +321,10 @@ public final class ReadinessCheck {
                         mirror.config()
                                 .prefix()
                                 .adapt(StatusCode.TOPIC_RECREATED.of(
-                                        source.topicId(topic.name()), topic.sourceTopicId())))));
+                                        "topicId",
+                                        source.topicId(topic.name()),
+                                        "previousId",
+                                        topic.sourceTopicId())))));
         Findings deleted = new Findings();
         List<LocalTopic> remaining = new ArrayList<>();
         return mirror.flow()
@@ -355,7 +363,7 @@ public final class ReadinessCheck {
                     Severity.WARNING,
                     FindingKind.PUSH,
                     StatusCode.TOPIC_PUSHED
-                            .of(mirror.name())
+                            .of("mirror", mirror.name())
                             .with(Notice.SUBJECTS, Texts.named(pushed, PushedTopic::name)));
         }
     }
@@ -394,7 +402,8 @@ public final class ReadinessCheck {
         counts.replaceAll(selectedLosses::getOrDefault);
         counts.values().removeIf(entries -> entries == 0);
         counts.forEach((kind, entries) -> {
-            Notice losses = StatusCode.LEDGER_ENTRIES.of(entries, kind).with("mirror", mirror.name());
+            Notice losses =
+                    StatusCode.LEDGER_ENTRIES.of("count", entries, "kind", kind).with("mirror", mirror.name());
             add(Severity.WARNING, FindingKind.LEDGER, losses);
         });
         if (mirror.isFrozen()) {
@@ -420,7 +429,7 @@ public final class ReadinessCheck {
         Severity severity = mode == null || mode == FailoverChoice.Mode.CONSISTENT ? Severity.ERROR : Severity.WARNING;
         assessor.cuts().incomplete(active).ifPresent(notice -> add(severity, FindingKind.CUT, notice));
         if (cut.ageMs() > Math.max(maxLagMs, CUT_AGE_MS)) {
-            Notice old = StatusCode.CUT_OLD.of(cut.age()).with("ageMs", cut.ageMs());
+            Notice old = StatusCode.CUT_OLD.of("age", cut.age()).with("ageMs", cut.ageMs());
             add(severity, FindingKind.CUT, cut.explain(old));
         } else {
             cut.remarks().stream()
@@ -431,7 +440,7 @@ public final class ReadinessCheck {
 
     private void checkSync(MirrorSync sync) {
         if (sync.errorMessage() == null && sync.lastSuccessAgoMs() < 0) {
-            add(Severity.ERROR, FindingKind.SYNC, StatusCode.SYNC_PENDING.of(sync.name()));
+            add(Severity.ERROR, FindingKind.SYNC, StatusCode.SYNC_PENDING.of("sync", sync.name()));
         }
         for (Notice notice : sync.details().differences()) {
             if (notice.is(StatusCode.ACLS_WITHOUT_EFFECT) || notice.is(StatusCode.ACLS_NOT_ENFORCED)) {

@@ -156,7 +156,7 @@ public final class SourceInspection {
         int operations = topic.topicAuthorizedOperations();
         if (topic.errorCode() == Errors.TOPIC_AUTHORIZATION_FAILED.code()
                 || (has(operations, AclOperation.DESCRIBE) && !has(operations, AclOperation.READ))) {
-            cutProblems.add(StatusCode.CUT_DENIED.of(topic.name()));
+            cutProblems.add(StatusCode.CUT_DENIED.of("name", topic.name()));
         }
     }
 
@@ -224,7 +224,10 @@ public final class SourceInspection {
                 && topics != null
                 && topics.isEmpty()
                 && mirror.config().discovery() == null) {
-            warnings.add(StatusCode.NO_TOPIC_LISTED.of());
+            warnings.add(
+                    StatusCode.NOTHING_SELECTED.of(
+                            "reason",
+                            "the source lists no topic; if it has topics, the mirror's principal lacks READ and DESCRIBE_CONFIGS ACLs on them"));
         }
         if (mirror.config().isSecured()
                 && groupsKnown
@@ -277,7 +280,7 @@ public final class SourceInspection {
     /** @param names null if the source has not listed them */
     private void match(MirrorKey key, List<String> patterns, SortedSet<String> names, String subject) {
         if (names == null) {
-            warnings.add(StatusCode.FILTER_NOT_CHECKED.of(key.key()));
+            warnings.add(StatusCode.NOT_CHECKED.of("reason", key.key() + " could not be checked against the source"));
         }
         List<String> defaults = PatternList.split(key.fallback());
         for (String pattern : patterns) {

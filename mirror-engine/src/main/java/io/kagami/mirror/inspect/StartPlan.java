@@ -122,8 +122,8 @@ public final class StartPlan {
 
     /** The plan of a source that did not respond. */
     public static PlanClusterMirrorResponse unreachable(MirrorConfig config, Throwable failure) {
-        Notice cause =
-                StatusCode.SOURCE_UNUSABLE.of(String.join(",", config.bootstrapServers()), Texts.reason(failure));
+        Notice cause = StatusCode.SOURCE_UNUSABLE.of(
+                "source", String.join(",", config.bootstrapServers()), "reason", Texts.reason(failure));
         MirrorFinding finding = FindingKind.SOURCE.of(Severity.ERROR, cause);
         return new PlanClusterMirrorResponse(
                 (short) 0,
@@ -169,7 +169,7 @@ public final class StartPlan {
                         Severity.ERROR,
                         FindingKind.MISSING_ACL,
                         name,
-                        StatusCode.TOPIC_DENIED.of("READ and DESCRIBE_CONFIGS"));
+                        StatusCode.TOPIC_DENIED.of("operations", "READ and DESCRIBE_CONFIGS"));
             } else if (topic.errorCode() == 0 && !names.contains(name)) {
                 exclusion(topic).ifPresent(rule -> put(name, EXCLUDED, rule));
             }
@@ -245,7 +245,7 @@ public final class StartPlan {
     }
 
     private static Notice preview(TopicResult result) {
-        return StatusCode.TOPIC_PREVIEW.of(result.errorMessage()).causedBy(result.causes());
+        return StatusCode.TOPIC_PREVIEW.of("result", result.errorMessage()).causedBy(result.causes());
     }
 
     private void refused(TopicResult result) {
@@ -263,22 +263,37 @@ public final class StartPlan {
 
     private CompletableFuture<PlanClusterMirrorResponse> onInspected(SourceInspection.Result inspected) {
         inspected.unreachable().forEach((id, reason) -> {
-            Notice unreachable = StatusCode.BROKER_UNREACHABLE.of(reason).with("broker", id);
+            Notice unreachable =
+                    StatusCode.BROKER_UNREACHABLE.of("reason", reason).with("broker", id);
             add(Severity.ERROR, FindingKind.UNREACHABLE_BROKER, null, unreachable);
         });
         for (String topic : inspected.denied().getOrDefault(AclOperation.READ, List.of())) {
-            add(Severity.ERROR, FindingKind.MISSING_ACL, topic, StatusCode.TOPIC_DENIED.of(AclOperation.READ));
+            add(
+                    Severity.ERROR,
+                    FindingKind.MISSING_ACL,
+                    topic,
+                    StatusCode.TOPIC_DENIED.of("operations", AclOperation.READ));
             put(topic, REFUSED, rule(topic).orElse(""));
         }
         if (!inspected.aclsKnown() && mirror.config().isSecured()) {
-            add(Severity.UNKNOWN, FindingKind.MISSING_ACL, null, StatusCode.READ_NOT_CHECKED.of());
+            add(
+                    Severity.UNKNOWN,
+                    FindingKind.MISSING_ACL,
+                    null,
+                    StatusCode.NOT_CHECKED.of(
+                            "reason",
+                            "READ ACLs were not checked: the source did not report the principal's operations, which needs Kafka 2.3"));
         }
         inspected.warnings().forEach(warning -> add(Severity.WARNING, FindingKind.FILTER, null, warning));
         inspected.unsupportedGroups().forEach(groups -> add(Severity.WARNING, FindingKind.GROUPS, null, groups));
         inspected.cutProblems().forEach(problem -> add(Severity.WARNING, FindingKind.CUT, null, problem));
         List<String> started = withAction(CREATE, ADOPT, MIRRORED);
         if (started.isEmpty() && findings.stream().noneMatch(finding -> finding.severity() == Severity.ERROR)) {
-            add(Severity.ERROR, FindingKind.NO_MATCH, null, StatusCode.NOTHING_TO_MIRROR.of());
+            add(
+                    Severity.ERROR,
+                    FindingKind.NO_MATCH,
+                    null,
+                    StatusCode.NOTHING_SELECTED.of("reason", "no source topic would be mirrored"));
         }
         VendorTopics.excludedOffsets(mirror.config(), withAction(EXCLUDED))
                 .ifPresent(notice -> add(Severity.WARNING, FindingKind.FILTER, null, notice));
@@ -313,12 +328,16 @@ public final class StartPlan {
             if (configs.isDenied(topic)) {
                 add(Severity.WARNING, FindingKind.MISSING_ACL, topic, StatusCode.CONFIGS_WOULD_NOT_SYNC.of());
             } else if (wanted == null) {
-                add(Severity.UNKNOWN, FindingKind.CONFIG, topic, StatusCode.CONFIGS_NOT_RETURNED.of());
+                add(
+                        Severity.UNKNOWN,
+                        FindingKind.CONFIG,
+                        topic,
+                        StatusCode.NOT_CHECKED.of("reason", "the source did not return its configs"));
             } else {
                 boolean accepted = acceptsAll || mirror.cluster().topic(topic).isEmpty();
                 mirror.destinationConfigs(mirror.cluster().configs().overrides(topic))
                         .synced(wanted, accepted)
-                        .differences(wanted, accepted, StatusCode.CONFIG_WOULD_BE_HELD::of)
+                        .differences(wanted, accepted, StatusCode.CONFIG_WOULD_BE_HELD::about)
                         .forEach(notice -> differences.add(notice, topic));
             }
         }
@@ -374,10 +393,14 @@ public final class StartPlan {
 
     private PlanClusterMirrorResponse response(SourceSizes.Sizes sizes, Map<String, Long> localBytes) {
         if (sizes.problem() != null) {
-            add(Severity.UNKNOWN, FindingKind.DISK, null, StatusCode.SIZE_UNKNOWN.of(sizes.problem()));
+            add(Severity.UNKNOWN, FindingKind.DISK, null, StatusCode.SIZE_UNKNOWN.of("reason", sizes.problem()));
         }
         if (!sizes.estimated().isEmpty()) {
-            add(Severity.WARNING, FindingKind.DISK, null, StatusCode.SIZE_ESTIMATED.of(Texts.some(sizes.estimated())));
+            add(
+                    Severity.WARNING,
+                    FindingKind.DISK,
+                    null,
+                    StatusCode.SIZE_ESTIMATED.of("topics", Texts.some(sizes.estimated())));
         }
         List<PlannedTopic> sized = topics.values().stream()
                 .map(topic -> new PlannedTopic(

@@ -77,7 +77,8 @@ public final class TopicVerification {
         if (selection.topics().isEmpty()
                 && selection.refused().isEmpty()
                 && selection.pushed().isEmpty()) {
-            findings.add(FindingKind.NO_MATCH.of(Severity.UNKNOWN, StatusCode.NO_TOPIC_SELECTED.of()));
+            findings.add(FindingKind.NO_MATCH.of(
+                    Severity.UNKNOWN, StatusCode.NOTHING_SELECTED.of("reason", "no topic of the mirror is selected")));
         }
         List<LocalTopic> stopped = selection.topics().stream()
                 .filter(topic -> topic.role().isStopped())
@@ -97,9 +98,10 @@ public final class TopicVerification {
     }
 
     private CompletableFuture<Void> readStops(List<LocalTopic> topics) {
-        return leaders.stopReports(topics).thenAccept(reports -> reports.stream()
-                .filter(report -> report.position() != null)
-                .forEach(report -> mirroredEnds.put(report.id(), copiedEnd(report.id(), report.position()))));
+        return leaders.stopReports(topics)
+                .thenAccept(reports -> reports.stream()
+                        .filter(report -> report.position() != null)
+                        .forEach(report -> mirroredEnds.put(report.id(), copiedEnd(report.id(), report.position()))));
     }
 
     /** Restored records keep the batches that clients wrote, whereas the source has those of the push. */
@@ -134,12 +136,14 @@ public final class TopicVerification {
                 Errors error =
                         onSource == null ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.forCode(onSource.errorCode());
                 findings.add(FindingKind.RECORDS.of(
-                        Severity.UNKNOWN, topic.name(), StatusCode.TOPIC_NOT_SERVED.of(error.name())));
+                        Severity.UNKNOWN,
+                        topic.name(),
+                        StatusCode.NOT_CHECKED.of("reason", "the source does not serve the topic: " + error.name())));
                 continue;
             }
             if (!isStopped && onSource.partitions().size() != topic.partitions()) {
-                Notice counts =
-                        StatusCode.PARTITION_COUNT.of(onSource.partitions().size(), topic.partitions());
+                Notice counts = StatusCode.PARTITION_COUNT.of(
+                        "source", onSource.partitions().size(), "destination", topic.partitions());
                 findings.add(FindingKind.PARTITIONS.of(Severity.ERROR, topic.name(), counts));
             }
             for (MirrorPartition id : mirror.partitionsOf(topic)) {
@@ -167,9 +171,10 @@ public final class TopicVerification {
         Position log = part.log().orElse(null);
         Notice problem = null;
         if (log == null) {
-            problem = part.isUnknown() ? StatusCode.STATE_UNKNOWN.of(part.note()) : StatusCode.LOG_OFFLINE.of();
+            problem =
+                    part.isUnknown() ? StatusCode.STATE_UNKNOWN.of("reason", part.note()) : StatusCode.LOG_OFFLINE.of();
         } else if (sourceEnd.error() != null) {
-            problem = StatusCode.SOURCE_END_UNKNOWN.of(sourceEnd.error());
+            problem = StatusCode.NOT_CHECKED.of("reason", "the source's end offset is unknown: " + sourceEnd.error());
         } else if (stopped && !mirroredEnds.containsKey(id)) {
             problem = StatusCode.STOP_OFFSET_UNKNOWN.of();
         } else if (!stopped && awaitsAlignment(part)) {

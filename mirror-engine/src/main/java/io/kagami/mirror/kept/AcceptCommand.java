@@ -145,7 +145,7 @@ final class AcceptCommand {
                 .toList();
         check(ids, items, present, found);
         if (expired && !items.stream().allMatch(due)) {
-            throw new Halt(StatusCode.ACCEPT_BLOCKED.of("the expiry has been postponed"));
+            throw new Halt(StatusCode.ACCEPT_BLOCKED.of("reason", "the expiry has been postponed"));
         }
         requireRunning();
         return mirror.flow()
@@ -209,13 +209,13 @@ final class AcceptCommand {
         Set<String> absent = new TreeSet<>(ids);
         items.forEach(item -> absent.remove(item.id()));
         items.stream().map(Item::obstacle).filter(Objects::nonNull).findFirst().ifPresent(obstacle -> {
-            throw new Halt(StatusCode.ACCEPT_BLOCKED.of(obstacle));
+            throw new Halt(StatusCode.ACCEPT_BLOCKED.of("reason", obstacle));
         });
         if (!absent.stream().allMatch(found.inventory()::covers)) {
             throw new Halt(
                     found.gaps(topic -> absent.stream().map(Item::topicOf).anyMatch(topic::equals)).stream()
                             .findFirst()
-                            .orElse(StatusCode.KEPT_INCOMPLETE.of("the source does not respond")));
+                            .orElse(StatusCode.KEPT_INCOMPLETE.of("reason", "the source does not respond")));
         }
         // The items in a topic's log overlap, so the removal of one could take the records of another.
         if (!ids.stream().allMatch(Item::isSaved)

@@ -48,7 +48,7 @@ final class AcceptanceEntries {
                 TopicResults.ok(topic),
                 Rows.of(items).stream()
                         .map(row -> StatusCode.KEPT_ACCEPTED
-                                .of(summary(row, "Kagami"))
+                                .of("why", summary(row, "Kagami"))
                                 .with("kind", row.cause()))
                         .toList());
         return uncounted == 0
@@ -56,7 +56,7 @@ final class AcceptanceEntries {
                 : TopicResults.plus(
                         accepted,
                         List.of(StatusCode.KEPT_REMAINS
-                                .of(KeptItem.Cause.UNCOUNTED, uncounted)
+                                .of("kind", KeptItem.Cause.UNCOUNTED, "records", uncounted)
                                 .with("bound", "at most")));
     }
 

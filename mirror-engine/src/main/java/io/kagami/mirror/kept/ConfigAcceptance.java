@@ -47,8 +47,8 @@ public final class ConfigAcceptance {
     public CompletableFuture<Map<String, Notice>> count(List<String> topics, boolean preview) {
 
         Map<String, Notice> counted = new HashMap<>();
-        Notice late =
-                StatusCode.ACCEPT_NOT_COUNTED.of("the count took too long; check the source, or select fewer topics");
+        Notice late = StatusCode.ACCEPT_NOT_COUNTED.of(
+                "reason", "the count took too long; check the source, or select fewer topics");
         return mirror.flow()
                 .eachWithin(
                         TIMEOUT_MS,
@@ -76,9 +76,9 @@ public final class ConfigAcceptance {
         return Stages.map(
                 held.count(Cause.CONFIG_HELD, topic),
                 count -> (count.removed().exact() ? StatusCode.ACCEPT_REMOVES : StatusCode.ACCEPT_REMOVES_AT_MOST)
-                        .of(count.removed().records())
+                        .of("records", count.removed().records())
                         .with(KeptItem.ID, confirmable ? new ListedId(id, count.reaches()) : null),
-                failure -> StatusCode.ACCEPT_NOT_COUNTED.of(Texts.reason(failure)));
+                failure -> StatusCode.ACCEPT_NOT_COUNTED.of("reason", Texts.reason(failure)));
     }
 
     /** It changes with the configs that would apply. Unlike an item's, it needs no sync to have marked the hold. */

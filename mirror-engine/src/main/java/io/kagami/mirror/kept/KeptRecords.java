@@ -241,7 +241,8 @@ public final class KeptRecords {
     public MirrorHealth.Kept latest() {
         if (latest == null) {
             return new MirrorHealth.Kept(
-                    List.of(), List.of(StatusCode.KEPT_INCOMPLETE.of("the mirror's coordinator has just started")));
+                    List.of(),
+                    List.of(StatusCode.KEPT_INCOMPLETE.of("reason", "the mirror's coordinator has just started")));
         }
         recount(latest);
         List<Item> items = latest.inventory().items().stream()

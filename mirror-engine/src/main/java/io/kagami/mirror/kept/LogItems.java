@@ -111,7 +111,7 @@ record LogItems(MirrorContext mirror, ConfigSync configs) {
                         ? "the topic forwards writes; end that with the forward command and --off"
                         : topic.role().isPushed()
                                 ? StatusCode.TOPIC_PUSHED
-                                                .of(topic.role().pusher())
+                                                .of("mirror", topic.role().pusher())
                                                 .cause() + "; end that with the push command and --off"
                                 : null;
             case SAME ->

@@ -47,7 +47,7 @@ record Removals(MirrorContext mirror, int term, Survey survey, KeptRecords.Comma
 
     private void requireFree(String topic) {
         survey.obstacle(topic).ifPresent(obstacle -> {
-            throw new Halt(StatusCode.ACCEPT_BLOCKED.of(obstacle));
+            throw new Halt(StatusCode.ACCEPT_BLOCKED.of("reason", obstacle));
         });
     }
 
@@ -93,7 +93,7 @@ record Removals(MirrorContext mirror, int term, Survey survey, KeptRecords.Comma
             if (survey.logs().isHeld(topic.name())) {
                 requireUnchanged(survey.logs().holdId(topic).equals(item.key()));
                 throw new Halt(StatusCode.ACCEPT_BLOCKED.of(
-                        "the config sync has failed; the mirrors describe command shows why"));
+                        "reason", "the config sync has failed; the mirrors describe command shows why"));
             }
             return acknowledgeHeld(topic);
         });

@@ -164,7 +164,7 @@ record SavedItems(LocalCluster cluster, SavedRanges saved, LossLedger ledger) {
 
     Listing withoutFiles(String mirror, String reason) {
         Listing ranges = join(mirror, new SavedRanges.Inventory(List.of(), List.of()), Entries.NONE);
-        return new Listing(ranges.byId(), List.of(StatusCode.KEPT_INCOMPLETE.of(reason)), Entries.NONE);
+        return new Listing(ranges.byId(), List.of(StatusCode.KEPT_INCOMPLETE.of("reason", reason)), Entries.NONE);
     }
 
     /** Records are saved before their entry is written, so the first repeat reads the ledger too. An ordinary purge has no entry. */
@@ -203,8 +203,8 @@ record SavedItems(LocalCluster cluster, SavedRanges saved, LossLedger ledger) {
         return new Listing(
                 items,
                 found.silentNodes().stream()
-                        .map(node ->
-                                StatusCode.KEPT_INCOMPLETE.of("node " + node + " has not listed its salvage files"))
+                        .map(node -> StatusCode.KEPT_INCOMPLETE.of(
+                                "reason", "node " + node + " has not listed its salvage files"))
                         .toList(),
                 entries);
     }

@@ -61,6 +61,7 @@ record Survey(
             List<String> topics = unreported.stream().filter(selected).toList();
             if (!topics.isEmpty()) {
                 gaps.add(StatusCode.KEPT_INCOMPLETE.of(
+                        "reason",
                         "the leaders of these topics have not reported all partitions: " + Texts.some(topics)));
             }
             return gaps;

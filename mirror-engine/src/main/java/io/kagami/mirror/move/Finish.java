@@ -148,7 +148,8 @@ final class Finish {
         return busy.isEmpty()
                 ? List.of()
                 : move.report(List.of(Findings.of(
-                        null, StatusCode.HANDOVER_TARGET_GROUPS.of(Printable.list(busy, Printable::of, 10)))));
+                        null,
+                        StatusCode.HANDOVER_TARGET_GROUPS.of("groups", Printable.list(busy, Printable::of, 10)))));
     }
 
     /** Returns the failures. */

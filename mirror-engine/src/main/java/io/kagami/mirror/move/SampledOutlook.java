@@ -35,7 +35,8 @@ record SampledOutlook(SourceTopic topic, String noFillers, long nowMs) {
 
     Optional<Notice> unfilledGaps() {
         return isCompacted() && topic.partitions().stream().anyMatch(log -> log.hasGaps() && !fills(log))
-                ? Optional.of(StatusCode.PUSH_NEEDS_CLEANER.of(noFillers == null ? Traces.YOUNG_GAPS : noFillers))
+                ? Optional.of(
+                        StatusCode.PUSH_NEEDS_CLEANER.of("reason", noFillers == null ? Traces.YOUNG_GAPS : noFillers))
                 : Optional.empty();
     }
 

@@ -56,8 +56,9 @@ public final class CommandResults {
 
     /** Reads the state epochs before a recover, to tell an earlier failure from a new one. */
     public CompletableFuture<Map<MirrorPartition, Integer>> stateEpochs(List<String> topics) {
-        return leaders.statuses(topics).thenApply(statuses -> statuses.all()
-                .collect(Collectors.toMap(PartitionStatus::id, CommandResults::stateEpoch)));
+        return leaders.statuses(topics)
+                .thenApply(statuses ->
+                        statuses.all().collect(Collectors.toMap(PartitionStatus::id, CommandResults::stateEpoch)));
     }
 
     private static int stateEpoch(PartitionStatus part) {
@@ -113,6 +114,6 @@ public final class CommandResults {
         List<String> reasons = failed.stream()
                 .map(part -> part.id().partition() + " (" + part.state().errorMessage() + ")")
                 .toList();
-        return TopicResults.invalidState(topic, summary.of(Texts.some(reasons)));
+        return TopicResults.invalidState(topic, summary.of("partitions", Texts.some(reasons)));
     }
 }

@@ -56,11 +56,11 @@ public final class TopicResults {
 
     /** A notice whose one value lists the items, or none if there are no items. */
     public static List<Notice> naming(StatusCode code, Collection<String> items) {
-        return items.isEmpty() ? List.of() : List.of(code.of(Texts.named(items, Printable::of)));
+        return items.isEmpty() ? List.of() : List.of(code.about(Texts.named(items, Printable::of)));
     }
 
     /** Like {@link #naming}, for phrases whose names are already printable. */
     public static List<Notice> listing(StatusCode code, List<String> phrases) {
-        return phrases.isEmpty() ? List.of() : List.of(code.of(Texts.named(phrases, phrase -> phrase)));
+        return phrases.isEmpty() ? List.of() : List.of(code.about(Texts.named(phrases, phrase -> phrase)));
     }
 }

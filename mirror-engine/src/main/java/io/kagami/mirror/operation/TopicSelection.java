@@ -150,7 +150,7 @@ public record TopicSelection(List<LocalTopic> topics, List<TopicResult> refused,
 
     private static TopicResult notInMirror(MirrorContext mirror, String topic) {
         return mirror.cluster().topic(topic).isPresent()
-                ? TopicResults.refused(topic, StatusCode.TOPIC_NOT_IN_MIRROR.of(mirror.name()))
+                ? TopicResults.refused(topic, StatusCode.TOPIC_NOT_IN_MIRROR.of("mirror", mirror.name()))
                 : new TopicResult(
                         topic,
                         Errors.UNKNOWN_TOPIC_OR_PARTITION.code(),
@@ -163,7 +163,9 @@ public record TopicSelection(List<LocalTopic> topics, List<TopicResult> refused,
         return prefix.toSource(name).isPresent()
                 ? Optional.empty()
                 : Optional.of(TopicResult.of(
-                        name, Errors.UNKNOWN_TOPIC_OR_PARTITION, StatusCode.PREFIX_MISSING.of(prefix.text())));
+                        name,
+                        Errors.UNKNOWN_TOPIC_OR_PARTITION,
+                        StatusCode.PREFIX_MISSING.of("prefix", prefix.text())));
     }
 
     /** Continues a sentence about a pattern that matches nothing. */

@@ -582,8 +582,8 @@ public final class PartitionLeaders {
                                     id,
                                     response.failure() == null
                                             ? response.value().get(id)
-                                            : CutPlan.refused(
-                                                    StatusCode.CUT_LOG_UNREADABLE.of(id, response.reason())))));
+                                            : CutPlan.refused(StatusCode.CUT_LOG_UNREADABLE.of(
+                                                    "partition", id, "reason", response.reason())))));
                     return all;
                 });
     }

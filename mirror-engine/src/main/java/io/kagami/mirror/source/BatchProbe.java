@@ -115,7 +115,7 @@ public final class BatchProbe {
                                 .map(Copy::of))
                         .map(destination -> request(id, destination, 1))
                         .orElseGet(() -> completedFuture(new Outcome.None())),
-                failure -> unavailable("the destination log cannot be read: " + Texts.reason(failure)));
+                failure -> unavailable("the local log cannot be read: " + Texts.reason(failure)));
     }
 
     private CompletableFuture<Outcome> request(MirrorPartition id, Copy destination, int attempt) {

@@ -50,8 +50,8 @@ public final class OffsetLookup {
         /** The failure of an alignment that was {@link #refused}. */
         public Failure refusal(String topic) {
             return error == Errors.TOPIC_AUTHORIZATION_FAILED
-                    ? Failure.untilResolved(StatusCode.READ_DENIED.of(topic))
-                    : Failure.retryable(StatusCode.ALIGNMENT_FAILED.of(text));
+                    ? Failure.untilResolved(StatusCode.READ_DENIED.of("topic", topic))
+                    : Failure.retryable(StatusCode.PARTITION_ERROR.of("reason", "alignment: " + text));
         }
 
         /** Whether the error would persist after a metadata refresh or a reconnect. */
@@ -90,9 +90,10 @@ public final class OffsetLookup {
                         lookups.keySet(),
                         new Job<>(
                                 LIMITS,
-                                batch -> lookUp(batch, partition -> lookups.get(partition)
-                                        .request()
-                                        .lastEpoch()),
+                                batch -> lookUp(
+                                        batch,
+                                        partition ->
+                                                lookups.get(partition).request().lastEpoch()),
                                 results -> results.forEach((partition, result) -> lookups.get(partition)
                                         .result()
                                         .complete(result.ok() ? result.value() : failed(result, "ListOffsets"))))),

@@ -229,7 +229,7 @@ public final class ProbeQueue {
                 waiting.add(read);
             } else {
                 read.fail("a quota has blocked a batch of " + read.bytes() + " bytes for " + THROTTLED_MS_MAX / 1000
-                        + " s; raise the mirror's consumer_byte_rate on that cluster");
+                        + " s; raise this client's consumer_byte_rate on that cluster");
             }
         }
     }

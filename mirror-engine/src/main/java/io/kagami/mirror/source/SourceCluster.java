@@ -436,7 +436,7 @@ public final class SourceCluster {
     }
 
     public Notice wrongCluster() {
-        return StatusCode.WRONG_CLUSTER.of(wrongClusterId, pinned);
+        return StatusCode.WRONG_CLUSTER.of("clusterId", wrongClusterId, "pinnedId", pinned);
     }
 
     /** Another node has pinned the source. */
@@ -589,8 +589,8 @@ public final class SourceCluster {
         int before = leader(topic, partition).epoch();
         topics.get(topic).leaders().put(partition, lower.reported());
         epochRegression.get(topic).remove(partition);
-        return Optional.of(
-                StatusCode.EPOCH_DECREASED.of(before, lower.reported().epoch()));
+        return Optional.of(StatusCode.EPOCH_DECREASED.of(
+                "previous", before, "epoch", lower.reported().epoch()));
     }
 
     /** Applies the current leader from a fetch response. Returns false if it is not newer or cannot be used. */
@@ -717,7 +717,7 @@ public final class SourceCluster {
     }
 
     private Notice itself() {
-        return StatusCode.SOURCE_IS_DESTINATION.of(mirror.cluster().clusterId());
+        return StatusCode.SOURCE_IS_DESTINATION.of("clusterId", mirror.cluster().clusterId());
     }
 
     public boolean isReachable() {
@@ -739,10 +739,10 @@ public final class SourceCluster {
             Instant since = Instant.ofEpochSecond(unreachableSinceMs / 1000);
             return unreachableWhy instanceof ClusterUnreachable all
                     ? StatusCode.SOURCE_UNREACHABLE
-                            .of(since, all.faults())
+                            .of("since", since, "reason", all.faults())
                             .with("advice", all.remedy())
                             .with("reaches", all.reachesOwnCluster() ? "destination" : null)
-                    : StatusCode.SOURCE_UNREACHABLE.of(since, Texts.reason(unreachableWhy));
+                    : StatusCode.SOURCE_UNREACHABLE.of("since", since, "reason", Texts.reason(unreachableWhy));
         }
         return (respondedAtMs < 0 ? StatusCode.CONNECTING : StatusCode.CONNECTED).of();
     }
@@ -751,7 +751,7 @@ public final class SourceCluster {
     public List<Notice> notes() {
         List<Notice> notes = new ArrayList<>();
         if (redirects) {
-            notes.add(StatusCode.LEADER_ONLY_FETCH.of(LEADER_ONLY_FETCH));
+            notes.add(StatusCode.LEADER_ONLY_FETCH.of("version", LEADER_ONLY_FETCH));
         }
         notes.addAll(faults.brokerNotes(
                 nodes().stream().map(Node::id).collect(Collectors.toSet()),

@@ -178,6 +178,6 @@ public final class SourceConfigs {
         return new Problem(
                 topic,
                 "the source's topic configs cannot be read (" + reason
-                        + "); the destination keeps its current configs");
+                        + "); the local topic keeps its current configs");
     }
 }

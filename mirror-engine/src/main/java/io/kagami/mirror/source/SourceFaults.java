@@ -55,7 +55,8 @@ public final class SourceFaults {
 
     public static Notice missingAcl(AclOperation operation, String resourceType, Collection<String> names) {
         List<String> sorted = names.stream().sorted().map(Printable::of).toList();
-        return StatusCode.MISSING_ACL.of(operation, resourceType, Texts.some(sorted));
+        return StatusCode.MISSING_ACL.of(
+                "operation", operation, "resourceType", resourceType, "names", Texts.some(sorted));
     }
 
     /** Why the source has no result for a partition. An operator would otherwise look for the leader on the destination. */
@@ -84,7 +85,7 @@ public final class SourceFaults {
                         || nowMs - fault.getValue().atMs() > BROKER_FAULT_MS);
         return brokers.values().stream()
                 .limit(BROKERS_NAMED_MAX)
-                .map(fault -> StatusCode.BROKER_UNREACHABLE.of(fault.reason()))
+                .map(fault -> StatusCode.BROKER_UNREACHABLE.of("reason", fault.reason()))
                 .toList();
     }
 

@@ -224,8 +224,7 @@ public final class SourceGroups {
                     }
                     List<String> left = unresolved(expected);
                     if (!left.isEmpty()) {
-                        problem("no coordinator on the source returned the offsets of group "
-                                + Texts.named(left, Printable::of));
+                        problem("no coordinator returned the offsets of group " + Texts.named(left, Printable::of));
                     }
                     return new Listing(complete);
                 });
@@ -368,9 +367,7 @@ public final class SourceGroups {
             case NONE -> found.put(LongNames.share(group), convert.apply(result.value()));
             case GROUP_ID_NOT_FOUND -> found.put(LongNames.share(group), offsets(List.of()));
             case GROUP_AUTHORIZATION_FAILED -> reader.onDenied(group);
-            default ->
-                problem("the offsets of group " + Printable.of(group) + " cannot be read from the source: "
-                        + result.reason());
+            default -> problem("the offsets of group " + Printable.of(group) + " cannot be read: " + result.reason());
         }
     }
 

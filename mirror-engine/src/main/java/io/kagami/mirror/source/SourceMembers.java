@@ -58,7 +58,8 @@ public final class SourceMembers {
                 case TOPIC_AUTHORIZATION_FAILED -> of(Presence.OPAQUE);
                 case GROUP_AUTHORIZATION_FAILED ->
                     unknown("the source denies DESCRIBE on the group; grant it, or add the group to groups.exclude");
-                default -> unknown((result.failure() == null ? "the source responded with " : "") + result.reason());
+                default ->
+                    unknown((result.failure() == null ? "its coordinator responded with " : "") + result.reason());
             };
         }
 
@@ -109,8 +110,10 @@ public final class SourceMembers {
         Set<String> wanted = new TreeSet<>();
         Set<String> standalone = new TreeSet<>();
         return metadata()
-                .thenCompose(metadata -> flow.each(metadata.nodes().keySet(), BROKERS_AT_ONCE, node -> list(node)
-                        .thenAccept(groups -> {
+                .thenCompose(metadata -> flow.each(
+                        metadata.nodes().keySet(),
+                        BROKERS_AT_ONCE,
+                        node -> list(node).thenAccept(groups -> {
                             for (ListedGroup group : groups) {
                                 unlisted.remove(group.groupId());
                                 if (group.protocolType().isEmpty() && selected.test(group.groupId())) {
@@ -140,8 +143,10 @@ public final class SourceMembers {
     public CompletableFuture<Set<String>> groupIds() {
         Set<String> ids = new HashSet<>();
         return metadata()
-                .thenCompose(metadata -> flow.each(metadata.nodes().keySet(), BROKERS_AT_ONCE, node -> list(node)
-                        .thenAccept(groups -> groups.forEach(group -> ids.add(group.groupId())))))
+                .thenCompose(metadata -> flow.each(
+                        metadata.nodes().keySet(),
+                        BROKERS_AT_ONCE,
+                        node -> list(node).thenAccept(groups -> groups.forEach(group -> ids.add(group.groupId())))))
                 .thenApply(listed -> ids);
     }
 

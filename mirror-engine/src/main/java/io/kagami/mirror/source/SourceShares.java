@@ -67,7 +67,9 @@ public final class SourceShares {
         List<Notice> notices = new ArrayList<>();
         if (!repeats.isEmpty()) {
             notices.add(StatusCode.SHARE_REPEATS.of(
+                    "records",
                     repeats.values().stream().mapToLong(Long::longValue).sum(),
+                    "groups",
                     Texts.named(repeats.keySet(), Printable::of)));
             if (denied && wantsAcknowledgements()) {
                 notices.add(StatusCode.SHARE_STATE_DENIED.of());

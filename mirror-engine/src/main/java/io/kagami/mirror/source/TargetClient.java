@@ -108,7 +108,7 @@ public record TargetClient(Flow flow, SourceCluster cluster, Map<String, String>
 
     private static RuntimeException unchecked(Throwable failure) {
         return Causes.of(failure) instanceof UnsupportedApi old
-                ? new Halt(StatusCode.PUSH_UNSUPPORTED.of(old.getMessage()))
+                ? new Halt(StatusCode.PUSH_UNSUPPORTED.of("reason", old.getMessage()))
                 : new CompletionException(Causes.of(failure));
     }
 
@@ -159,11 +159,13 @@ public record TargetClient(Flow flow, SourceCluster cluster, Map<String, String>
     }
 
     public static Notice denied(List<AclOperation> operations, String topic) {
-        return StatusCode.PUSH_DENIED.of(Texts.named(operations, AclOperation::name), "topic " + topic);
+        return StatusCode.PUSH_DENIED.of(
+                "operations", Texts.named(operations, AclOperation::name), "resource", "topic " + topic);
     }
 
     public static Notice markersDenied() {
-        return StatusCode.PUSH_DENIED.of("ALTER (before Kafka 3.8, CLUSTER_ACTION)", "the cluster");
+        return StatusCode.PUSH_DENIED.of(
+                "operations", "ALTER (before Kafka 3.8, CLUSTER_ACTION)", "resource", "the cluster");
     }
 
     /** Whether a field of authorized operations has this one. A field that the target has not filled allows all. */

@@ -62,7 +62,7 @@ public final class WriteAccess {
 
     public static Notice denied(Errors error, String topic) {
         return error == Errors.CLUSTER_AUTHORIZATION_FAILED
-                ? StatusCode.FORWARD_DENIED.of(AclOperation.IDEMPOTENT_WRITE, "the cluster")
-                : StatusCode.FORWARD_DENIED.of(AclOperation.WRITE, "topic " + topic);
+                ? StatusCode.FORWARD_DENIED.of("operation", AclOperation.IDEMPOTENT_WRITE, "resource", "the cluster")
+                : StatusCode.FORWARD_DENIED.of("operation", AclOperation.WRITE, "resource", "topic " + topic);
     }
 }

@@ -36,7 +36,8 @@ public final class Findings {
 
     /** For a name or pattern that a command refuses. */
     public static MirrorFinding refused(Severity severity, FindingKind kind, TopicResult result) {
-        Notice notice = StatusCode.TOPIC_REFUSED.of(result.errorMessage()).causedBy(result.causes());
+        Notice notice =
+                StatusCode.TOPIC_REFUSED.of("reason", result.errorMessage()).causedBy(result.causes());
         return kind.of(severity, result.topic(), notice.with("error", MirrorError.nameOf(result.errorCode())));
     }
 }

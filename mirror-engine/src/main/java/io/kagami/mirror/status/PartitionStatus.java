@@ -56,7 +56,7 @@ public record PartitionStatus(
                 fetch,
                 Optional.empty(),
                 reason,
-                List.of(StatusCode.STATE_UNKNOWN.of(reason)));
+                List.of(StatusCode.STATE_UNKNOWN.of("reason", reason)));
     }
 
     PartitionStatus earlierBy(long ms) {

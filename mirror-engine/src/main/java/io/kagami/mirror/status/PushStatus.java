@@ -32,7 +32,7 @@ public record PushStatus(
 
     /** @param failure the stored one, or null */
     public static PushStatus unknown(MirrorPartition id, Notice failure, String reason) {
-        Notice note = StatusCode.STATE_UNKNOWN.of(reason);
+        Notice note = StatusCode.STATE_UNKNOWN.of("reason", reason);
         PushState state = failure == null ? PushState.UNKNOWN : PushState.FAILED;
         return new PushStatus(
                 id,

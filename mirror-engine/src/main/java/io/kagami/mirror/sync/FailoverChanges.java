@@ -147,7 +147,7 @@ public final class FailoverChanges {
     /** Names the holds that outlast a restore. */
     public List<Notice> holds(String topic) {
         HeldRecords held = configs.held(topic, true);
-        return held.any() ? List.of(StatusCode.RESTORE_KEEPS_HELD.of(held.participle())) : List.of();
+        return held.any() ? List.of(StatusCode.RESTORE_KEEPS_HELD.of("removed", held.participle())) : List.of();
     }
 
     /** The configs that differ from the source's, such as those that are excluded from the sync. */

@@ -43,6 +43,7 @@ import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.Reason;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.SyncNotes;
 import java.nio.ByteBuffer;
@@ -52,6 +53,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
@@ -348,11 +350,23 @@ public final class Syncs {
         add(findings, Severity.WARNING, FindingKind.ACLS, access.warnings());
         add(findings, Severity.WARNING, FindingKind.ACLS, acls.credentialDifferences());
         if (!mirror.config().syncs().syncsAcls()) {
-            add(findings, Severity.WARNING, FindingKind.ACLS, List.of(StatusCode.ACLS_NOT_COMPARED.of()));
+            add(
+                    findings,
+                    Severity.WARNING,
+                    FindingKind.ACLS,
+                    List.of(
+                            StatusCode.NOT_CHECKED.of(
+                                    "reason",
+                                    "ACLs were not compared, because acls.include and acls.exclude select none, or the mirror has topics.prefix")));
         }
         if (mirror.config().filters().containsKey(MirrorKey.GROUPS_INCLUDE)
                 || mirror.config().filters().containsKey(MirrorKey.GROUPS_EXCLUDE)) {
-            add(findings, Severity.WARNING, FindingKind.GROUP_OFFSETS, List.of(StatusCode.GROUPS_FILTERED.of()));
+            add(
+                    findings,
+                    Severity.WARNING,
+                    FindingKind.GROUP_OFFSETS,
+                    List.of(StatusCode.NOT_CHECKED.of(
+                            "reason", "only the groups that groups.include and groups.exclude select were compared")));
         }
         return findings;
     }
@@ -400,23 +414,45 @@ public final class Syncs {
 
     /** What the last rounds could not do for these topics, as {@code SYNC_FAILED} or {@code SYNC_POSTPONED}. */
     public List<Notice> problems(Collection<String> topics) {
-        List<Notice> problems = new ArrayList<>();
+        return unfinished(topics).stream().map(Problem::notice).toList();
+    }
+
+    /** The reasons of all {@link #problems} of a topic. */
+    public Optional<Reason> whyIncomplete(String topic) {
+        List<Problem> problems = unfinished(List.of(topic));
+        return problems.isEmpty()
+                ? Optional.empty()
+                : Optional.of(Reason.of(context -> problems.stream()
+                        .map(problem -> problem.reason().in(context))
+                        .collect(Collectors.joining("; "))));
+    }
+
+    private List<Problem> unfinished(Collection<String> topics) {
+        List<Problem> problems = new ArrayList<>();
         configSync
                 .problems(topics)
-                .forEach(problem -> problems.add((problem.absent() ? StatusCode.SYNC_POSTPONED : StatusCode.SYNC_FAILED)
-                        .of("configs: " + problem)));
+                .forEach(problem ->
+                        problems.add(new Problem(problem.absent(), Reason.plain("configs: " + problem), List.of())));
         GroupProblems ofGroups = groupSync.problems();
-        ofGroups.failures(topics).forEach(cause -> problems.add(ofGroups(StatusCode.SYNC_FAILED, List.of(cause))));
+        ofGroups.failures(topics).forEach(cause -> problems.add(Problem.ofGroups(false, List.of(cause))));
         ofGroups.postponed(topics).stream()
                 .collect(Collectors.groupingBy(Notice::code, LinkedHashMap::new, Collectors.toList()))
                 .values()
-                .forEach(causes -> problems.add(ofGroups(StatusCode.SYNC_POSTPONED, causes)));
-        acls.problem().ifPresent(text -> problems.add(StatusCode.SYNC_FAILED.of("acls: " + text)));
+                .forEach(causes -> problems.add(Problem.ofGroups(true, causes)));
+        acls.problem().ifPresent(text -> problems.add(new Problem(false, Reason.plain("acls: " + text), List.of())));
         return problems;
     }
 
-    private static Notice ofGroups(StatusCode code, List<Notice> causes) {
-        return code.of("groups: " + Notice.join(causes)).causedBy(causes);
+    private record Problem(boolean postponed, Reason reason, List<Notice> causes) {
+        static Problem ofGroups(boolean postponed, List<Notice> causes) {
+            return new Problem(postponed, Reason.of(context -> "groups: " + Notice.join(causes, context)), causes);
+        }
+
+        Notice notice() {
+            return (postponed ? StatusCode.SYNC_POSTPONED : StatusCode.SYNC_FAILED)
+                    .of("reason", reason.text())
+                    .causedBy(causes);
+        }
     }
 
     /** What applications would find different on the destination for this topic. It stays valid after the topic has stopped, for the receipt. */

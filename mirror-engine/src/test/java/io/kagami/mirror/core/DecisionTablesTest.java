@@ -84,7 +84,8 @@ class DecisionTablesTest {
         assertThat(EpochFence.refusal(afterDrills)).isNull();
         assertThat(EpochFence.handOver(7, afterDrills)).isGreaterThan(afterDrills);
         assertThat(EpochFence.refusal(1 << 30)).isNull();
-        assertThat(EpochFence.refusal((1 << 30) + 1)).isEqualTo(StatusCode.EPOCH_TOO_HIGH.of(1073741825, 1 << 30));
+        assertThat(EpochFence.refusal((1 << 30) + 1))
+                .isEqualTo(StatusCode.EPOCH_TOO_HIGH.of("epoch", 1073741825, "limit", 1 << 30));
     }
 
     private static Verdict offsets(
@@ -109,7 +110,7 @@ class DecisionTablesTest {
         assertThat(offsets(10, 50, 3, 0, new EpochAnswer(-1, -1), 2))
                 .isInstanceOfSatisfying(Verdict.Failed.class, f -> {
                     assertThat(f.failure().permanent()).isTrue();
-                    assertThat(f.failure().cause()).isEqualTo(StatusCode.EPOCH_UNKNOWN.of(3));
+                    assertThat(f.failure().cause()).isEqualTo(StatusCode.EPOCH_UNKNOWN.of("epoch", 3));
                 });
     }
 
@@ -251,7 +252,17 @@ class DecisionTablesTest {
                 new SourceMark(epoch, start, end).contradiction(new SourceMark(laterEpoch, laterStart, laterEnd));
         assertThat(found)
                 .isEqualTo(
-                        values.isEmpty() ? null : StatusCode.SOURCE_OFFSET_DECREASED.of((Object[]) values.split("/")));
+                        values.isEmpty()
+                                ? null
+                                : StatusCode.SOURCE_OFFSET_DECREASED.of(
+                                        "bound",
+                                        values.split("/", -1)[0],
+                                        "previous",
+                                        values.split("/", -1)[1],
+                                        "offset",
+                                        values.split("/", -1)[2],
+                                        "epoch",
+                                        values.split("/", -1)[3]));
     }
 
     @Test

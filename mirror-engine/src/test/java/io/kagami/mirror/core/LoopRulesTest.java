@@ -42,8 +42,9 @@ class LoopRulesTest {
             assertThat(failure.cause())
                     .isEqualTo(
                             names.equals("reverse mirror")
-                                    ? StatusCode.REVERSE_MIRROR.of("t", "m", "me -> src -> me")
-                                    : StatusCode.MIRROR_LOOP.of("t", names));
+                                    ? StatusCode.REVERSE_MIRROR.of(
+                                            "topic", "t", "mirror", "m", "path", "me -> src -> me")
+                                    : StatusCode.MIRROR_LOOP.of("topic", "t", "path", names));
         });
     }
 

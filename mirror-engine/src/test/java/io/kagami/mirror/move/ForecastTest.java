@@ -32,8 +32,8 @@ class ForecastTest {
     void theHolesOfACompactedTopicArePricedAsFillersIfTheTargetCleans() {
         List<SourceTopic> sparse =
                 List.of(topic("sparse", 1, log(0, 1_000_000, 100, 0), Map.of("cleanup.policy", "compact")));
-        Forecast withoutCleaner =
-                new Forecast(sparse, Map.of("sparse", StatusCode.PUSH_NO_FILLERS.of("the cleaner is off")), NOW_MS, 0);
+        Forecast withoutCleaner = new Forecast(
+                sparse, Map.of("sparse", StatusCode.PUSH_NO_FILLERS.of("reason", "the cleaner is off")), NOW_MS, 0);
 
         assertThat(new Forecast(sparse, Map.of(), NOW_MS, 0).cost().fillers()).isEqualTo(990_000);
         assertThat(withoutCleaner.cost().holes()).isEqualTo(990_000);

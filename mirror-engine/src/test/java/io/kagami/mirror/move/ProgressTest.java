@@ -49,7 +49,7 @@ class ProgressTest {
 
     @Test
     void aDelayedPartitionHasNotCaughtUp() {
-        update(0, 0, 100, 100, StatusCode.PUSH_RETRYING.of("the leader has moved"));
+        update(0, 0, 100, 100, StatusCode.PUSH_RETRYING.of("reason", "the leader has moved"));
         assertThat(progress.hasCaughtUp("t")).isFalse();
     }
 

@@ -63,7 +63,7 @@ class TargetCopiesTest {
 
     @Test
     void aFailedCopyIsOwnUpToWhatWasConfirmed() {
-        Relay.Topic stalled = pushed(PushState.FAILED, 10, StatusCode.PUSH_SWEEP_STALLED.of("no cleaner"));
+        Relay.Topic stalled = pushed(PushState.FAILED, 10, StatusCode.PUSH_SWEEP_STALLED.of("reason", "no cleaner"));
         assertThat(isOwn(COPY, 10, RUNNING, stalled)).contains(true);
         assertThat(isOwn(COPY, 11, RUNNING, stalled)).contains(false);
     }
@@ -86,9 +86,13 @@ class TargetCopiesTest {
     @Test
     void onlyAForeignOrDifferentRecordShowsAnotherWriter() {
         Map<String, Relay.Topic> topics = Map.of(
-                "foreign", pushed(PushState.FAILED, 10, StatusCode.PUSH_FOREIGN_WRITE.of(10)),
-                "longer", pushed(PushState.FAILED, 10, StatusCode.PUSH_DIFFERS.of(10, "its log continues")),
-                "stalled", pushed(PushState.FAILED, 10, StatusCode.PUSH_SWEEP_STALLED.of("no cleaner")),
+                "foreign", pushed(PushState.FAILED, 10, StatusCode.PUSH_FOREIGN_WRITE.of("offset", 10)),
+                "longer",
+                        pushed(
+                                PushState.FAILED,
+                                10,
+                                StatusCode.PUSH_DIFFERS.of("offset", 10, "reason", "its log continues")),
+                "stalled", pushed(PushState.FAILED, 10, StatusCode.PUSH_SWEEP_STALLED.of("reason", "no cleaner")),
                 "well", pushed(PushState.PUSHING, 10, null));
 
         assertThat(TargetCopies.writtenByOthers(List.copyOf(topics.keySet()), topics))

@@ -139,7 +139,7 @@ final class Connecting {
                 .forEach(untried::add);
         if (untried.isEmpty()) {
             fail(
-                    "the source advertises this address, and "
+                    "the cluster advertises this address, and "
                             + options.advertised().refusal(node, addresses.get(0)),
                     null);
             return;

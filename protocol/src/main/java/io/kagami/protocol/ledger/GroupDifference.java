@@ -14,7 +14,7 @@ public enum GroupDifference {
     DESTINATION_ONLY;
 
     public Notice notice(String groups) {
-        return StatusCode.valueOf("GROUPS_" + name()).of(groups);
+        return StatusCode.valueOf("GROUPS_" + name()).of("groups", groups);
     }
 
     /** Whether it follows from lag, from the start position, or from a group that does not exist on the source. */

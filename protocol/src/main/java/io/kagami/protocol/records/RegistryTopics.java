@@ -43,8 +43,9 @@ public final class RegistryTopics {
     /** What a registry needs before it starts on a topic that has become writable. A drain loses no schema. */
     public static Notice notReady(String topic, boolean drained) {
         return drained
-                ? Consequence.DIFFERS.mark(
-                        StatusCode.REGISTRY_NOT_READY.of(topic, "has a control record at its end after the drain"))
-                : StatusCode.REGISTRY_NOT_READY.of(topic, "can give the IDs of lost schemas to new ones");
+                ? Consequence.DIFFERS.mark(StatusCode.REGISTRY_NOT_READY.of(
+                        "name", topic, "reason", "has a control record at its end after the drain"))
+                : StatusCode.REGISTRY_NOT_READY.of(
+                        "name", topic, "reason", "can give the IDs of lost schemas to new ones");
     }
 }

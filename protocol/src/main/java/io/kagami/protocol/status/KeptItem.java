@@ -159,7 +159,7 @@ public record KeptItem(
     /** Describes what an accept removes. */
     public Notice toNotice() {
         return StatusCode.KEPT_RECORDS
-                .of(cause.text(), recordsText(), cause.effect())
+                .of("why", cause.text(), "records", recordsText(), "effect", cause.effect())
                 .with("kind", cause);
     }
 }

@@ -4,17 +4,19 @@ import io.kagami.protocol.Printable;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
  * One fact about a mirror: a source state, stall, failure, difference or finding. {@link StatusCode#of} creates it.
  *
- * @param code the name of a {@link StatusCode}, possibly one of a later release
+ * @param code the name of a {@link StatusCode}, possibly one of another release
  */
 public record Notice(String code, Map<String, String> values) {
     /** The optional value that names the reporting node. */
@@ -54,8 +56,12 @@ public record Notice(String code, Map<String, String> values) {
             "users",
             SUBJECTS);
 
+    /** Ends the name under which a {@link Reason} has its words for a move, if those differ. */
+    private static final String IN_MOVE = "@move";
+
     private static final int VALUES_MAX = 16;
     private static final int CHARACTERS_MAX = 8_000;
+    private static final Pattern NUMBER = Pattern.compile("-?\\d{1,18}");
 
     public Notice {
         Map<String, String> bounded = new TreeMap<>();
@@ -77,7 +83,13 @@ public record Notice(String code, Map<String, String> values) {
     /** Sets an optional value; null removes it. */
     public Notice with(String name, Object value) {
         Map<String, String> changed = new TreeMap<>(values);
-        changed.put(name, value == null ? null : value.toString());
+        if (value instanceof Reason(String text, String inMove)) {
+            changed.put(name, text);
+            changed.put(name + IN_MOVE, inMove.equals(text) ? null : inMove);
+        } else {
+            changed.put(name, value == null ? null : value.toString());
+            changed.remove(name + IN_MOVE);
+        }
         return new Notice(code, changed);
     }
 
@@ -104,13 +116,29 @@ public record Notice(String code, Map<String, String> values) {
 
     /** The values for programs: names have no quotes. A value that is a sentence keeps them. */
     public Map<String, String> rawValues() {
-        Map<String, String> raw = new TreeMap<>(values);
+        Map<String, String> raw = valuesIn(CommandContext.NONE);
         raw.replaceAll((name, value) -> NAMES.contains(name) && !isWord(name) ? Printable.unquoted(value) : value);
         return raw;
     }
 
-    private Map<String, String> quotedValues() {
-        Map<String, String> quoted = new TreeMap<>(values);
+    /** A count or offset that a broker has sent. Empty if it is absent, or no whole number. */
+    public Optional<Long> number(String name) {
+        return Optional.ofNullable(values.get(name))
+                .filter(NUMBER.asMatchPredicate())
+                .map(Long::valueOf);
+    }
+
+    private Map<String, String> valuesIn(CommandContext context) {
+        Map<String, String> chosen = new TreeMap<>(values);
+        chosen.keySet().removeIf(name -> name.endsWith(IN_MOVE));
+        if (context.move()) {
+            chosen.replaceAll((name, value) -> values.getOrDefault(name + IN_MOVE, value));
+        }
+        return chosen;
+    }
+
+    private Map<String, String> quotedValues(CommandContext context) {
+        Map<String, String> quoted = valuesIn(context);
         quoted.replaceAll((name, value) -> isWord(name) ? Printable.quoted(value) : value);
         return quoted;
     }
@@ -123,17 +151,33 @@ public record Notice(String code, Map<String, String> values) {
         return code.equals(other.name());
     }
 
-    /** The sentence for the cause. An unknown code is shown with its values. */
+    /** The sentence for the cause. A code that this release does not have is spelled out, with its values. */
     public String cause() {
         return cause(CommandContext.NONE);
     }
 
-    private String cause(CommandContext context) {
-        return StatusCode.named(code)
-                .map(known ->
-                        "<node {node}: ><{subjects}: >" + known.template() + "< (gave up after {attempts} attempts)>")
-                .map(template -> Template.fill(template, quotedValues(), context))
-                .orElseGet(() -> code + " " + values);
+    public String cause(CommandContext context) {
+        Map<String, String> shown = quotedValues(context);
+        String node = context.move() ? "" : "<node {node}: >";
+        return Template.fill(node + "<{subjects}: >", shown, context)
+                + StatusCode.named(code)
+                        .flatMap(
+                                known -> context.move() ? MoveWords.cause(known, shown) : Optional.of(known.template()))
+                        .map(template -> Template.fill(template, shown, context))
+                        .orElseGet(() -> spelledOut(shown, context))
+                + Template.fill("< (gave up after {attempts} attempts)>", shown, context);
+    }
+
+    /** As in "append failed (offset=7): the disk is full". */
+    private String spelledOut(Map<String, String> shown, CommandContext context) {
+        String words = code.toLowerCase(Locale.ROOT).replace('_', ' ');
+        String others = shown.entrySet().stream()
+                .filter(value -> !Set.of(NODE, SUBJECTS, ATTEMPTS, "reason").contains(value.getKey()))
+                .map(value -> value.getKey() + "=" + value.getValue())
+                .collect(Collectors.joining(", "));
+        return (context.move() ? MoveWords.withNouns(words) : words)
+                + (others.isEmpty() ? "" : " (" + others + ")")
+                + Template.fill("<: {reason}>", shown, context);
     }
 
     public Optional<Remedy> remedy() {
@@ -145,10 +189,13 @@ public record Notice(String code, Map<String, String> values) {
         return text(CommandContext.NONE);
     }
 
-    /** The text, with the commands that the context completes. */
+    /** The text, with the nouns of the context, and the commands that it completes. */
     public String text(CommandContext context) {
         return cause(context)
-                + remedy().map(remedy -> remedy.text(values, context))
+                + StatusCode.named(code)
+                        .flatMap(known ->
+                                context.move() ? MoveWords.remedy(known, values) : remedy().map(Remedy::template))
+                        .map(template -> Template.fill(template, valuesIn(context), context))
                         .filter(text -> !text.isEmpty())
                         .map(text -> ". " + text)
                         .orElse("");

@@ -110,35 +110,51 @@ public record PushCost(
     public Optional<Notice> overload(long roundTripMs) {
         long limit = Math.round(1000 / runMs(roundTripMs));
         return transactionRate > limit
-                ? Optional.of(StatusCode.PUSH_TRANSACTION_RATE.of(transactionRate, limit))
+                ? Optional.of(StatusCode.PUSH_TRANSACTION_RATE.of("rate", transactionRate, "limit", limit))
                 : Optional.empty();
     }
 
     /** The one hole that a stop leaves in each partition costs nothing worth a notice. */
     public List<Notice> notices(int partitions) {
-        List<Notice> notices = new ArrayList<>(List.of(StatusCode.PUSH_BACKLOG.of(offsets, rounded(bytes / 1e6))));
-        if (leading > 0) {
-            notices.add(StatusCode.PUSH_ADVANCES.of(
-                    leading, rounded(leading / LEADING_PER_SECOND), rounded(leading * LEADING_BYTES / 1e6)));
-        }
-        if (fillers > 0) {
-            notices.add(StatusCode.PUSH_FILLERS.of(
-                    fillers, rounded(fillers / FILLERS_PER_SECOND), rounded(fillers * FILLER_BYTES / 1e6)));
-        }
-        if (holes > partitions) {
-            notices.add(StatusCode.PUSH_HOLES.of(holes, holeRuns, holeSeconds(), holeMegabytes()));
-        }
+        List<Notice> notices = new ArrayList<>(
+                List.of(StatusCode.PUSH_BACKLOG.of("offsets", offsets, "megabytes", rounded(bytes / 1e6))));
+        notices.addAll(extraWork(partitions, 0));
         if (holes > 0) {
             notices.add(StatusCode.PUSH_MARKER_CLIENTS.of());
         }
         return notices;
     }
 
-    /** Those of the {@link #notices} whose work takes at least a second. */
+    /** Those of the {@link #notices} whose work takes at least a second, once that is rounded. */
     public List<Notice> delays() {
-        return notices(0).stream()
-                .filter(notice -> Double.parseDouble(notice.values().getOrDefault("seconds", "0")) >= 1)
-                .toList();
+        return extraWork(0, 0.95);
+    }
+
+    private List<Notice> extraWork(int freeHoles, double secondsMin) {
+        List<Notice> notices = new ArrayList<>();
+        if (leading > 0 && leading / LEADING_PER_SECOND >= secondsMin) {
+            notices.add(StatusCode.PUSH_ADVANCES.of(
+                    "offsets",
+                    leading,
+                    "seconds",
+                    rounded(leading / LEADING_PER_SECOND),
+                    "megabytes",
+                    rounded(leading * LEADING_BYTES / 1e6)));
+        }
+        if (fillers > 0 && fillers / FILLERS_PER_SECOND >= secondsMin) {
+            notices.add(StatusCode.PUSH_FILLERS.of(
+                    "offsets",
+                    fillers,
+                    "seconds",
+                    rounded(fillers / FILLERS_PER_SECOND),
+                    "megabytes",
+                    rounded(fillers * FILLER_BYTES / 1e6)));
+        }
+        if (holes > freeHoles && markerSeconds(holes, holeRuns) >= secondsMin) {
+            notices.add(StatusCode.PUSH_HOLES.of(
+                    "offsets", holes, "runs", holeRuns, "seconds", holeSeconds(), "megabytes", holeMegabytes()));
+        }
+        return notices;
     }
 
     public String holeSeconds() {

@@ -6,19 +6,27 @@ import static io.kagami.protocol.status.Consequence.REPEATS;
 import static io.kagami.protocol.status.Consequence.SKIPS;
 import static io.kagami.protocol.status.Consequence.TEARS;
 
-import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The catalogue of causes, each with its {@link Consequence}, {@link Template} and remedy. The names of codes and values can be stored, and those in the
- * manual are published, so only their wording may change. Add a code only if a script must act differently on it; otherwise pass the cause as a value of an existing one.
+ * The catalogue of causes, each with its {@link Consequence}, {@link Template} and remedy. The names of codes and values are stored, and scripts rely on
+ * them, so only the wording may change. Add a code only if a script must act differently on it; otherwise pass a {@code reason} to a general code.
  */
 public enum StatusCode {
+    // General codes, whose reason is written where it is found
+    PARTITION_ERROR(DIFFERS, "{reason}"),
+    MIRROR_NOTE(DIFFERS, "{reason}"),
+    COMMAND_NOTE(DIFFERS, "{reason}"),
+    SYNC_NOTE(DIFFERS, "{reason}"),
+    GROUP_SYNC_FAILED(DIFFERS, "{reason}"),
+    NOT_CHECKED(DIFFERS, "{reason}"),
+    NOTHING_SELECTED(DIFFERS, "{reason}"),
+
     // Source states
     CONNECTED(DIFFERS, "connected"),
     CONNECTING(DIFFERS, "connecting"),
@@ -121,7 +129,6 @@ public enum StatusCode {
             DIFFERS,
             "no partition becomes writable before these have reached the cut: {partitions}",
             Remedy.ABANDON_CUT),
-    CUT_ABANDONED(DIFFERS, "a forced failover without the cut ended the wait for the other partitions"),
     CUT_ABSENT(
             TEARS,
             "exactly-once results are not guaranteed through a failover, because no consistent cut is proven<: {reason}>",
@@ -156,8 +163,6 @@ public enum StatusCode {
             "this cluster cannot take the offsets of these transactional groups: {groups}",
             Remedy.UNBLOCK_GROUPS),
     CUT_OFFSETS_FAILED(DIFFERS, "the group offsets of the cut cannot be set: {reason}", Remedy.FAIL_OVER_WITHOUT_CUT),
-    CUT_WAIT_ENDED(
-            DIFFERS, "the other partitions were released because these were unavailable for a minute: {partitions}"),
 
     // The stored failover
     FAILOVER_STORED(DIFFERS, "the failover follows the mirror's configs: {configs}"),
@@ -182,9 +187,6 @@ public enum StatusCode {
             DIFFERS,
             "{offsets} offsets per topic would be skipped, at most {largest} in one partition;"
                     + " a later push writes a marker for each, which takes about {seconds} s and {megabytes} MB on the target"),
-    OFFSET_GAP_ESTIMATED(
-            DIFFERS,
-            "the offset gap is an estimate, not a bound; a consumer whose stored offset is above it can skip or reread records"),
     OFFSET_GAP_END_UNKNOWN(
             SKIPS,
             "the source's end offset is not known for these partitions, so their offset gap counts from the mirrored end: {names}"),
@@ -224,7 +226,6 @@ public enum StatusCode {
             DIFFERS,
             "no alignment position: the {offsets} destination offsets, [{startOffset}, {endOffset}), have no known common history with the source; nothing was truncated",
             Remedy.FROM_SCRATCH),
-    ALIGNMENT_FAILED(DIFFERS, "alignment: {reason}"),
     OFFSET_OUT_OF_RANGE(
             DIFFERS, "offset {offset} is out of range on the source, whose log start offset is {sourceStartOffset}"),
     TOPIC_DELETED(DIFFERS, "the topic was deleted on the source; the destination keeps its records", Remedy.STOP_TOPIC),
@@ -266,7 +267,6 @@ public enum StatusCode {
     EPOCH_TOO_HIGH(DIFFERS, "source leader epoch {epoch} exceeds the supported maximum of {limit}"),
     EPOCH_UNKNOWN(DIFFERS, "the source has no end offset for leader epoch {epoch} of the last destination batch"),
     EPOCH_OUT_OF_ORDER(DIFFERS, "the source sent leader epoch {epoch} at offset {offset} after epoch {previous}"),
-    EPOCH_BUMP_FAILED(DIFFERS, "bumping the leader epoch failed: {reason}"),
     CORRUPT_BATCH(DIFFERS, "invalid data from the source: {reason}", Remedy.QUARANTINE),
     BATCH_TOO_LOW(
             DIFFERS,
@@ -280,23 +280,17 @@ public enum StatusCode {
             DIFFERS,
             "the source responded to a fetch from offset {offset} with a batch that begins at {baseOffset} and overlaps mirrored records",
             Remedy.UNSUPPORTED_SOURCE),
-    BATCH_END_UNKNOWN(DIFFERS, "{fault}; the batch cannot be quarantined because its end cannot be determined"),
-    QUARANTINE_FAILED(DIFFERS, "{fault}; the batch could not be quarantined: {reason}"),
     READ_DENIED(DIFFERS, "the source denies READ on topic {topic}", Remedy.ALLOW_READ),
-    FETCH_FAILED(DIFFERS, "the source responded to a fetch with {error}"),
     SOURCE_OUTAGE(DIFFERS, "the source responded to a fetch with {error}", Remedy.CHECK_SOURCE_LOG),
     FETCH_TOO_LARGE(
             DIFFERS, "the fetch response for this partition alone is too large: {reason}", Remedy.RAISE_FETCH_LIMIT),
     FETCH_UNSUPPORTED(
             DIFFERS, "source broker {broker} supports Fetch up to version {version}; at least {minimum} is required"),
     LOG_OFFLINE(DIFFERS, "the destination log is offline", Remedy.CHECK_LOG),
-    APPEND_FAILED(DIFFERS, "the append to the destination log at offset {offset} failed: {reason}"),
     LOG_RESET_FAILED(DIFFERS, "the destination log cannot be reset to offset {offset}: {reason}"),
     TRUNCATION_FAILED(DIFFERS, "removing destination records failed: {reason}"),
-    TRUNCATION_POSTPONED(DIFFERS, "nothing was truncated because {reason}"),
     LEDGER_WRITE_FAILED(DIFFERS, "{loss}; the ledger cannot be written: {reason}"),
     RECOPYING(DIFFERS, "the partition is being recopied at an operator's request"),
-    FAILED_BEFORE_PAUSE(DIFFERS, "the partition had failed before it was paused"),
     STOP_STATE_LOST(
             DIFFERS,
             "the stored state of this stop was lost, as after an unclean election in __mirror_state; the partition was already writable"),
@@ -330,7 +324,6 @@ public enum StatusCode {
     NO_SPACE(DIFFERS, "takes no records, because a disk is full"),
     NOT_MIRRORING(DIFFERS, "not mirroring< {partitions}>: the destination log is offline", Remedy.CHECK_LOG),
     STATE_UNKNOWN(DIFFERS, "<the state of {partitions} is unknown: >{reason}"),
-    STATE_NOT_LOADED(DIFFERS, "partition states cannot be loaded: {reason}"),
     STATE_NOT_STORED(DIFFERS, "the partition state {state} cannot be stored; retrying every second: {reason}"),
     WAITING(DIFFERS, "{reason}"),
     RETENTION_GAP(DIFFERS, gap("")),
@@ -338,8 +331,6 @@ public enum StatusCode {
             DIFFERS,
             "the partition may contain deleted keys because it was not fetched for longer than delete.retention.ms",
             Remedy.RECOPY),
-    DRAIN_WAITING(DIFFERS, "{seconds} s left, waiting for {count} of {total} topics: {topics}"),
-    DRAIN_CONFIRMING(DIFFERS, "{seconds} s left, waiting for the source's confirmation"),
     SOURCE_WRITTEN(
             DIFFERS,
             "the source has received {records} records since the drain, which are not mirrored: {topics}",
@@ -370,7 +361,6 @@ public enum StatusCode {
             DIFFERS,
             "after a consistent failover, applications compute their transactions again, also those that another application reads,"
                     + " so the commands skip them; use --transactions=append only for a producer that has no input to resume from"),
-    TAIL_COMPACTED(DIFFERS, "the topic is compacted, so an appended record replaces any newer value of its key"),
     TAIL_REPLACES_VALUES(
             LOSES,
             "the topic is compacted, and its tail could replace values that were written since the failover, so it was not appended",
@@ -378,9 +368,6 @@ public enum StatusCode {
     LEDGER_UNREADABLE(DIFFERS, "the loss ledger cannot be read, so its entries may be missing here: {reason}"),
     NOT_OFFLOADING(DIFFERS, "topics.offload matches {topics}, which cannot offload: {reason}"),
     OVERRIDE_REFUSED(DIFFERS, "topic {topic}: override {config}={value} was not synced: {reason}"),
-    TOPICS_EXCLUDED(
-            DIFFERS,
-            "paused because topics.exclude matches: {topics}; these topics stay read-only until they are stopped"),
     CONNECT_OFFSETS_EXCLUDED(
             REPEATS,
             "the offsets of MSK Connect are not mirrored, so its source connectors would start over after a failover: {topics}",
@@ -409,15 +396,10 @@ public enum StatusCode {
             "not mirrored because destination topics outside this mirror have the same names: {topics}",
             Remedy.USE_PREFIX),
     SOURCE_TOPIC_NOT_MIRRORED(LOSES, "source topic {name} is not mirrored: {reason}<; the same applies to {others}>"),
-    TOPICS_NOT_MIRRORED(DIFFERS, "not mirrored, or only partially: {topics}"),
     LATER_TOPICS_UNDECIDED(
             DIFFERS,
             "the source's new topics are not mirrored, and nothing says that this is intended",
             Remedy.CHOOSE_LATER_TOPICS),
-    LISTING_FAILED(DIFFERS, "topics.include finds only exact names: {reason}"),
-    NO_TOPIC_VISIBLE(
-            DIFFERS,
-            "topics.include matches no topic at {source}; topics without a DESCRIBE or READ ACL for the mirror's principal are not listed"),
 
     // Config sync
     CONFIG_DIFFERS(DIFFERS, config("{config} is {source} on the source and {destination} on the destination")),
@@ -466,12 +448,8 @@ public enum StatusCode {
     CONFIGS_NOT_READ(DIFFERS, config("the source's topic configs were not read since the broker started")),
     PLACEHOLDERS(DIFFERS, config("the destination has the placeholders {configs}")),
     PLACEHOLDERS_REMAIN(DIFFERS, config("the destination has the placeholders {configs}"), Remedy.SET_CONFIGS),
-    MORE_CONFIGS(DIFFERS, "{count} more configs; a failover with --dry-run lists them by topic"),
 
     // Group sync
-    GROUPS_SYNCED(
-            DIFFERS,
-            "{groups} source groups have offsets for these topics; {offsets} offsets were committed in the last sync"),
     GROUPS_SKIPPED(SKIPS, "groups skipped because a member on the destination subscribes to the topic: {groups}"),
     GROUPS_AHEAD(SKIPS, "groups ahead of the source: {groups}"),
     GROUPS_BEHIND(REPEATS, "groups behind the source: {groups}"),
@@ -547,10 +525,6 @@ public enum StatusCode {
     OFFSETS_NOT_CLAMPED(SKIPS, "group offsets may be out of range: {reason}"),
 
     // ACL sync
-    ACLS_SYNCED(DIFFERS, "synced ACLs: {count}"),
-    ACL_SYNC_OFF(DIFFERS, "acls.include and acls.exclude select no ACL, or the mirror has topics.prefix"),
-    NO_SOURCE_AUTHORIZER(DIFFERS, "the source has no authorizer"),
-    NO_AUTHORIZER(DIFFERS, "the destination has no authorizer"),
     ACLS_NOT_ENFORCED(
             DIFFERS,
             "{evidence}, but the destination has no authorizer, so every client has full access to it",
@@ -649,41 +623,27 @@ public enum StatusCode {
     TOPIC_REFUSED(DIFFERS, "{reason}"),
     TOPIC_PREVIEW(DIFFERS, "{result}"),
     TOPIC_DENIED(DIFFERS, "allow the mirror's principal {operations} on the topic"),
-    NOTHING_TO_MIRROR(DIFFERS, "no source topic would be mirrored"),
-    READ_NOT_CHECKED(
-            DIFFERS,
-            "READ ACLs were not checked: the source did not report the principal's operations, which needs Kafka 2.3"),
     CONFIGS_WOULD_NOT_SYNC(DIFFERS, "its configs would not be synced", Remedy.ALLOW_DESCRIBE_CONFIGS),
-    CONFIGS_NOT_RETURNED(DIFFERS, "the source did not return its configs"),
     CONFIG_WOULD_BE_HELD(DIFFERS, "would be held until it is accepted, because it deletes records: {change}"),
     ACLS_WOULD_NOT_SYNC(
             DIFFERS,
             "ACLs would not be synced, and only super users could use the topics",
             Remedy.ALLOW_DESCRIBE_CLUSTER),
-    ACLS_NOT_LISTED(DIFFERS, "the source's ACLs cannot be listed: {reason}"),
-    NO_TOPIC_LISTED(
-            DIFFERS,
-            "the source lists no topic; if it has topics, the mirror's principal lacks READ and DESCRIBE_CONFIGS ACLs on them"),
     NO_GROUP_LISTED(DIFFERS, "the source lists no group", Remedy.ALLOW_DESCRIBE_GROUPS),
-    FILTER_NOT_CHECKED(DIFFERS, "{config} could not be checked against the source"),
-    PATTERN_UNMATCHED(DIFFERS, "{config}: {pattern} matches no {subject}<; did you mean {regex}?>"),
-    PATTERN_QUOTED(DIFFERS, "{config}: {pattern} matches no {subject}; its quotes are part of the pattern"),
+    PATTERN_UNMATCHED(DIFFERS, "{config}: {pattern} matches no {subject}<; {reason}><; did you mean {regex}?>"),
     PATTERN_GLOB(
             DIFFERS,
             "{config}: {pattern} looks like a glob, but is read as a regular expression; did you mean {regex}?"),
     SIZE_UNKNOWN(DIFFERS, "the size of the source topics is unknown: {reason}"),
     SIZE_ESTIMATED(DIFFERS, "the size in tiered storage is estimated from the local segments for topic {topics}"),
-    FREE_SPACE_UNKNOWN(DIFFERS, "the destination's free disk space is unknown: {reason}"),
     DISK_TOO_SMALL(DIFFERS, "broker {broker} has {free} free and would receive {estimate}", Remedy.ADD_DISK_SPACE),
 
     // Findings of a check
     SOURCE_TIMED_OUT(DIFFERS, "the source did not respond within {seconds} s"),
     TOPICS_UNREADABLE(DIFFERS, "the source's topics cannot be read: {reason}"),
     NO_ACTIVE_TOPIC(DIFFERS, "no topic is being mirrored"),
-    TOPIC_IS_NEW(DIFFERS, "it is new on the source, and is started at the next metadata refresh"),
     TOPIC_NAME_TAKEN(
             DIFFERS, "a destination topic outside this mirror has the same name<; it was {origin}>", Remedy.USE_PREFIX),
-    TOPIC_NOT_STARTED(DIFFERS, "mirroring could not be started: {reason}"),
     TOPICS_STOPPED(DIFFERS, "stopped, so newer records on the source are not mirrored", Remedy.RESTORE_OR_EXCLUDE),
     STOPPED_SOURCE_GROWS(DIFFERS, "stopped, but the source has received further records", Remedy.RESTORE_OR_EXCLUDE),
     STOPPED_LOSS_ON_SOURCE(
@@ -706,7 +666,6 @@ public enum StatusCode {
             Remedy.CHECK_UPSTREAM),
     UPSTREAM_CHAIN(DIFFERS, "the lag does not cover the mirrors between the clusters {path}", Remedy.CHECK_UPSTREAM),
     UPSTREAM_UNKNOWN(DIFFERS, "the state of the source's own mirrors is unknown: {reason}", Remedy.CHECK_UPSTREAM),
-    PARTITIONS_NOT_ADDED(DIFFERS, "increasing the partition count to {count} failed: {reason}"),
     PARTITION_COUNT(DIFFERS, "the source has {source} partitions, the destination {destination}"),
     PARTITION_STATE(DIFFERS, "{state}< ({details})>"),
     LAG_UNKNOWN(DIFFERS, "the lag is unknown, because the source has not confirmed its end offset<; {stall}>"),
@@ -716,23 +675,16 @@ public enum StatusCode {
     SYNC_POSTPONED(DIFFERS, "the last sync left work for a later round: {reason}"),
     SYNC_NOT_MIRRORING(DIFFERS, "{topic}-{partition} was not mirroring"),
     SYNC_TOPIC_GONE(DIFFERS, "the offsets for topic {topic} are kept, because {reason}"),
-    SYNC_TOPIC_UNCONFIRMED(DIFFERS, "the offsets for topic {topic} were not synced: {reason}"),
     SYNC_OFFSET_UNSTABLE(
             DIFFERS,
             "the offset of group {group} for {topic}-{partition} waits for an open transaction on the source (UNSTABLE_OFFSET_COMMIT)"),
-    SYNC_OFFSET_UNREADABLE(
-            DIFFERS, "the offset of group {group} for {topic}-{partition} cannot be read from the source: {reason}"),
-    SYNC_READ_INCOMPLETE(DIFFERS, "not all groups were read: {reason}"),
     SYNC_GROUP_DENIED(DIFFERS, "{acl}, or add the group to groups.exclude"),
     SYNC_GROUP_ID_LIMIT(
             DIFFERS,
             "group {group} is not synced, because the mirror has reached its limit on long group IDs; add it to groups.exclude"),
     SYNC_GROUP_TYPE(
             DIFFERS, "group {group} is a share group on only one of the clusters", Remedy.EXCLUDE_OR_DELETE_GROUP),
-    SYNC_GROUP_UNREADABLE(DIFFERS, "group {group} cannot be read on the destination: {reason}"),
     SYNC_GROUP_CHANGED(DIFFERS, "group {group} changed on the destination during the sync"),
-    SYNC_NOT_COMMITTED(DIFFERS, "the offsets of group {group} could not be committed on the destination: {reason}"),
-    SYNC_NOT_STORED(DIFFERS, "the synced offsets could not be stored: {reason}"),
     SYNC_MORE_PROBLEMS(DIFFERS, "further problems are not shown"),
     SYNC_PENDING(DIFFERS, "the sync of {sync} has not completed yet"),
     LEDGER_ENTRIES(DIFFERS, "the loss ledger has {count} {kind}", Remedy.READ_LEDGER),
@@ -869,7 +821,6 @@ public enum StatusCode {
             DIFFERS, "the scrub could not verify {count} of the logs, first {reason}", Remedy.FIX_DISK_AND_SCRUB),
     SCRUB_OVERDUE(DIFFERS, "no scrub pass has been completed for {days} days", Remedy.RUN_SCRUB),
     SCRUB_UNREACHABLE(DIFFERS, "the result of its scrub is unknown: {reason}", Remedy.SCRUB_AGAIN),
-    CHECK_UNFINISHED(DIFFERS, "the check did not finish on node {nodeId}"),
 
     // Rounds of the backup
     BACKUP_CURRENT(DIFFERS, "the last complete point in {url} is {seconds} s old, under the prefix {prefix}"),
@@ -971,29 +922,18 @@ public enum StatusCode {
     BUCKET_OBJECT_UNSUPPORTED(DIFFERS, "a later release has written the object {key}", Remedy.UPGRADE_NODE),
 
     // Findings of a verification
-    NO_TOPIC_SELECTED(DIFFERS, "no topic of the mirror is selected"),
-    NO_RECORD_SELECTED(DIFFERS, "no mirrored record lies in the selected offsets"),
     NO_SUCH_PARTITION(DIFFERS, "partition {partition} is not among the partitions that can be compared"),
-    TOPIC_NOT_SERVED(DIFFERS, "the source does not serve the topic: {error}"),
-    SOURCE_END_UNKNOWN(DIFFERS, "the source's end offset is unknown: {reason}"),
     ALIGNMENT_PENDING(DIFFERS, "the log is not aligned with the source yet"),
     STOP_OFFSET_UNKNOWN(DIFFERS, "the offset at which it failed over is unknown"),
     FAILED_OVER(DIFFERS, "failed over, so group offsets, configs and records after the failover were not compared"),
     RESTORED_NOT_COMPARED(
             DIFFERS,
             "the failover has restored handed-over records, which were not compared, because the source has them in other batches"),
-    ACLS_NOT_COMPARED(
-            DIFFERS,
-            "ACLs were not compared, because acls.include and acls.exclude select none, or the mirror has topics.prefix"),
-    GROUPS_FILTERED(DIFFERS, "only the groups that groups.include and groups.exclude select were compared"),
     RECORDS_DIFFER(DIFFERS, "partition {partition}< on broker {broker}> first differs at offset {offset}: {reason}"),
     RECORDS_NOT_COMPARED(DIFFERS, "partition {partition}< on broker {broker}> from offset {offset}: {reason}"),
     OFFSETS_NOT_MIRRORED(DIFFERS, "{count} source offsets were not mirrored when the verification began"),
     OFFSETS_BELOW_START(DIFFERS, "{count} source offsets are below the destination's log start offset"),
     OFFSETS_DELETED(DIFFERS, "{count} offsets were already deleted on the source or on a replica"),
-    OFFSET_NOT_REACHED(
-            DIFFERS,
-            "partition {partition} has not reached offset {offset}, where the source ended before the mirror started"),
     RECORDS_UNDECIDED(
             DIFFERS,
             "{count} records exist on only one side, and records beyond the compared ones may have replaced them"),
@@ -1005,7 +945,6 @@ public enum StatusCode {
             "partition {partition} may have missed tombstones from offset {offset} on, so keys that the source has deleted may still exist",
             Remedy.RECOPY),
     LOSSES_RECORDED(DIFFERS, "the loss ledger has entries for these partitions ({kinds})", Remedy.READ_LEDGER),
-    LOSSES_UNKNOWN(DIFFERS, "recorded losses were not checked: {reason}"),
 
     // Results of commands
     TOPIC_MIRRORED(
@@ -1022,7 +961,6 @@ public enum StatusCode {
     TOPIC_STOPPING(DIFFERS, "mirror {mirror} is still stopping the topic; retry when all its partitions are STOPPED"),
     TOPIC_STOPPED(DIFFERS, "the topic is stopped"),
     TOPIC_PAUSED(DIFFERS, "the topic is paused", Remedy.RESUME),
-    STAYS_PAUSED(DIFFERS, "the topic stays paused because it matches \"{rule}\" in topics.exclude"),
     EXCLUDED_BY_RULE(DIFFERS, "the topic matches \"{rule}\" in topics.exclude"),
     ALREADY_MIRRORED(DIFFERS, "the topic is already mirrored", Remedy.RECOPY_TOPIC),
     TOPIC_ID_DIFFERS(
@@ -1047,7 +985,6 @@ public enum StatusCode {
     NOTHING_TO_RESTORE(DIFFERS, "the topic is already mirrored"),
     RESTORE_OF_ACTIVE(
             DIFFERS, "these groups still consume the topic on the destination: {groups}", Remedy.STOP_CONSUMERS),
-    RESTORE_OF_DRAINED(DIFFERS, "the topic was drained, so its applications may have moved here for good"),
     RESTORE_LEAVES_OUT(
             DIFFERS,
             "not restored, because they have taken writes since a drain, or since a failover more than a day ago: {topics}",
@@ -1095,7 +1032,6 @@ public enum StatusCode {
     ALREADY_STOPPED(DIFFERS, "the topic was already stopped at {time}: {receipt}"),
     NOTHING_TO_STOP(DIFFERS, "the topic is already stopped"),
     STOP_WITHOUT_SOURCE(DIFFERS, "the source did not respond; a stop works without it, a drain does not"),
-    STOP_AWAITS_LEADERS(DIFFERS, "the failover waits until all partitions of these topics have a leader: {names}"),
     STOP_BLOCKED(DIFFERS, "the failover would not finish now: {reason}"),
     STOP_INCLUDES_UNALIGNED(
             DIFFERS,
@@ -1132,13 +1068,10 @@ public enum StatusCode {
     DRAIN_NOT_IDLE(DIFFERS, "caught up; waiting until the source has been idle for {seconds} s"),
     DRAIN_PRODUCERS(DIFFERS, "producers still write to the source"),
     DRAIN_DISK_FULL(DIFFERS, "a disk is full"),
-    DRAIN_TAIL_UNCONFIRMED(DIFFERS, "the last batches are not confirmed: {reason}"),
     DRAIN_SYNC_FAILED(DIFFERS, "the final sync before the stop failed: {reason}"),
     DRAIN_SWITCH_FAILED(DIFFERS, "the switch was abandoned: {reason}"),
     DRAIN_TIED(
             DIFFERS, "it shares transactions or an application's state with topics that stay on the source: {names}"),
-    DRAIN_UNCONFIRMED(DIFFERS, "waiting for the source to confirm end offsets, group offsets and configs"),
-    STOPPED_FIRST(DIFFERS, "the topic was not drained because another command stopped it first; see its receipt"),
     SUPERSEDED(DIFFERS, "the topic was changed after this operation began", Remedy.REPEAT),
     OPERATION_EXPIRED(DIFFERS, "the operation expired before it changed this topic", Remedy.REPEAT),
 
@@ -1184,16 +1117,12 @@ public enum StatusCode {
     UNDO_RESTORES(DIFFERS, "the source's topic {mistake}; records that return at their offsets: <{bound} >{records}"),
     UNDO_APPENDS(
             DIFFERS, "records were written after the mistake, and are appended at new offsets: <{bound} >{records}"),
-    UNDO_MOVES_PARTITIONS(
-            DIFFERS,
-            "the source's new topic has {source} partitions and the old one had {destination}, so each appended key goes to the partition that it has in the old one"),
     UNDO_TO_POINT(
             DIFFERS,
             "the topic and its groups return to {time}; later records are removed from it, and kept: <{bound} >{records}"),
     UNDO_WITHOUT_CUT(
             TEARS,
             "if the topic's applications use transactions, those of that time can be partial or be repeated, because the point has no consistent cut"),
-    UNDO_CONFIGS(DIFFERS, "the source's topic gets {configs}"),
     UNDO_REWINDS(REPEATS, "these groups move back, and read records again: {groups}"),
     UNDO_KEEPS_HISTORY(
             DIFFERS, "Kagami keeps its longer history and its own retention, and the source gets only what it retains"),
@@ -1206,9 +1135,6 @@ public enum StatusCode {
     UNDO_UNSAVED(
             DIFFERS,
             "Kagami saves deleted records only if a group has not read them, and has saved none of the partitions {partitions}; if those have lost records too, undo with --to"),
-    UNDO_LACKS_SETTINGS(
-            DIFFERS,
-            "the topic was lost before the upgrade of Kagami, which therefore does not know its replication factor or excluded configs; check them on the source afterwards"),
     UNDO_PLACEHOLDERS(
             DIFFERS,
             "the undo writes empty records and removes them again, and cannot see a consumer that uses assign() and would get them",
@@ -1261,7 +1187,7 @@ public enum StatusCode {
     PUSH_CONFIGS(DIFFERS, "until the handover, the target's topic has {configs}"),
     PUSH_CONFIG_DIFF(
             DIFFERS,
-            "the configs differ after the handover<; the target's topic changes {changes}><; it does not get {omitted}>"),
+            "the configs differ after the switch<; the target's topic changes {changes}><; it does not get {omitted}>"),
     PUSH_HAS_MARKERS(
             DIFFERS,
             "on the target, markers stand for the transactions or gaps of partition {partitions}, so a search by time can return an earlier offset,"
@@ -1316,9 +1242,6 @@ public enum StatusCode {
             DIFFERS,
             "topics that were started or resumed after the relay began are not pushed: {topics}",
             Remedy.RELAY_LATER_TOPICS),
-    TRUNCATION_FAILS_RELAY(
-            DIFFERS,
-            "mirror {mirror} pushes the topic; if pushed records are truncated, that push fails until the target's topic is recreated"),
     NOT_ON_BUFFER(DIFFERS, "this node only buffers records (mirror.buffer.bytes), so it cannot {action}"),
     TOPIC_PUSHED(DIFFERS, "the topic is pushed by mirror {mirror}", Remedy.END_PUSH),
     NOT_PUSHED(DIFFERS, "the topic is not pushed by this mirror", Remedy.DESCRIBE_PUSHES),
@@ -1510,7 +1433,6 @@ public enum StatusCode {
             Remedy.FORCE),
     HANDOVER_NO_STATUS(DIFFERS, "the partition leaders have not reported yet"),
     HANDOVER_RETRYING(DIFFERS, "a step is repeated: {reason}"),
-    HANDOVER_RESTORING_CONFIGS(DIFFERS, "the target's configs are being restored"),
     HANDOVER_REOPENING(DIFFERS, "the topics cannot be made writable yet: {reason}"),
     HANDOVER_RUNNING(DIFFERS, "a handover of the topic is running", Remedy.CANCEL_HANDOVER),
     NOT_HANDED_OVER(
@@ -1529,7 +1451,6 @@ public enum StatusCode {
     FORWARD_PLAN(
             DIFFERS,
             "writes go to the source with the mirror's credentials, which need the ACL {operation} on topic {topic} there"),
-    FORWARD_NO_AUTO_CREATION(DIFFERS, "while any topic is forwarded, this cluster creates no topic automatically"),
     FORWARD_NO_DELETIONS(
             DIFFERS,
             "DeleteRecords is not forwarded, so Kafka Streams cannot purge a repartition topic, which grows on both clusters until the drain"),
@@ -1619,7 +1540,7 @@ public enum StatusCode {
     private static final Map<String, StatusCode> BY_NAME =
             Stream.of(values()).collect(Collectors.toMap(Enum::name, code -> code));
 
-    private static final Map<StatusCode, List<String>> VALUE_NAMES = new ConcurrentHashMap<>();
+    private static final Map<StatusCode, Set<String>> VALUE_NAMES = new ConcurrentHashMap<>();
 
     private final Consequence consequence;
     private final String template;
@@ -1665,19 +1586,40 @@ public enum StatusCode {
         return remedy;
     }
 
-    List<String> valueNames() {
+    /** The values that the cause or the remedy needs. */
+    Set<String> valueNames() {
         return VALUE_NAMES.computeIfAbsent(
                 this, code -> Template.names(template + (remedy == null ? "" : remedy.template())));
     }
 
-    /** @param values those that are not optional, in the order in which the cause and then the remedy first use them */
-    public Notice of(Object... values) {
-        List<String> names = valueNames();
-        assert values.length == names.size() : this + " takes " + names;
-        Map<String, String> named = new HashMap<>();
-        for (int i = 0; i < Math.min(values.length, names.size()); i++) {
-            named.put(names.get(i), String.valueOf(values[i]));
+    /** For a code that needs no value. */
+    public Notice of() {
+        return checked(new Notice(name(), Map.of()));
+    }
+
+    /**
+     * Takes each value that is not optional after its name, in any order: {@code of("offset", 7, "reason", why)}. The names must be literals, so that
+     * {@code CallSitesTest} can check them.
+     */
+    public Notice of(String name, Object value, Object... more) {
+        Notice notice = new Notice(name(), Map.of()).with(name, required(value));
+        for (int i = 0; i < more.length; i += 2) {
+            notice = notice.with((String) more[i], required(more[i + 1]));
         }
-        return new Notice(name(), named);
+        return checked(notice);
+    }
+
+    /** For a method reference, or a helper that serves several codes. The code must need exactly one value, so there is nothing to swap. */
+    public Notice about(Object only) {
+        return of(valueNames().iterator().next(), only);
+    }
+
+    private static Object required(Object value) {
+        return value == null ? "null" : value;
+    }
+
+    private Notice checked(Notice notice) {
+        assert notice.rawValues().keySet().equals(valueNames()) : this + " takes " + valueNames();
+        return notice;
     }
 }

@@ -1,6 +1,6 @@
 package io.kagami.protocol.status;
 
-/** Explains a status code without its values, for {@code kagami help} and the manual. */
+/** Explains a status code without its values, for {@code kagami help} . */
 public final class StatusHelp {
     private StatusHelp() {}
 
@@ -41,6 +41,13 @@ public final class StatusHelp {
                 "Open connections outlive a certificate, so the fault may show only after a restart or a failover."
                         + " The warning begins 14 days before the expiry. An invalid issuer in a chain, or an invalid key beside a valid one, is a warning, because clients may not need it."
                         + " So is an invalid CA if its trust store has a valid one, and the certificates in use do not depend on it.";
+            case MIRROR_NOTE -> "It says something about a mirror on which no script needs to act.";
+            case COMMAND_NOTE -> "It says what else a command does, or what to check afterwards.";
+            case SYNC_NOTE ->
+                "It says what the sync of configs, group offsets or ACLs has done, or why it does nothing.";
+            case GROUP_SYNC_FAILED -> "The next sync of group offsets tries again.";
+            case NOT_CHECKED -> "A plan, check or verification has left something out.";
+            case NOTHING_SELECTED -> "The patterns, options or ACLs leave no topic or record to work on.";
             case WRONG_CLUSTER -> "A different cluster responds at the source's address.";
             case CUT_ABSENT, CUT_OLD ->
                 "A check fails without a cut, or with one that is older than both --max-lag and 5 seconds."
@@ -66,7 +73,7 @@ public final class StatusHelp {
                         + " docs/mirror/set-up.md#copy-only-recent-records.";
             case EPOCH_JUMPED -> "Find out why the source reports such a high epoch before you accept it.";
             case READ_DENIED -> "The mirror retries until the ACL exists.";
-            case CORRUPT_BATCH, FETCH_TOO_LARGE, FETCH_FAILED ->
+            case CORRUPT_BATCH, FETCH_TOO_LARGE, PARTITION_ERROR ->
                 "Retries end after mirror.failed.retry.max.attempts. Then fix the cause and run"
                         + " `kagami mirrors recover NAME --topics TOPICS`.";
             case SOURCE_OUTAGE -> "The source has an internal error, which can come from its tiered storage.";
@@ -110,7 +117,7 @@ public final class StatusHelp {
                         + " count, so the report can end although they were never saved.";
             case COMPACTION_GAP -> "The mirror may have missed tombstones that the source has since removed.";
             case SCRUB_INCOMPLETE -> "`kagami storage scrub --status` names a skipped log. Bring that log online.";
-            case SIZE_UNKNOWN, SIZE_ESTIMATED, FREE_SPACE_UNKNOWN, DISK_TOO_SMALL ->
+            case SIZE_UNKNOWN, SIZE_ESTIMATED, DISK_TOO_SMALL ->
                 "Sizes need DESCRIBE on both clusters. They cover new topics only, and assume evenly spread replicas."
                         + " An estimate for tiered storage needs at least 1 MiB of local segments.";
             case RECORDS_DIFFER, COPY_DEFECT -> "See docs/mirror/verify.md#verify.";

@@ -34,7 +34,7 @@ public record StopForecast(
     /** @param text the whole forecast as a sentence */
     public Notice toNotice(String text) {
         Notice notice = StatusCode.STOP_FORECAST
-                .of(text)
+                .of("text", text)
                 .with("partitionCount", partitions)
                 .with("records", loss.records())
                 .with("exact", loss.exact())

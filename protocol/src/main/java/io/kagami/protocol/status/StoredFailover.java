@@ -7,7 +7,8 @@ import java.util.List;
  * The values of a mirror's {@code failover.mode} and {@code failover.offset.gap}. A value is null if it is not set, or if the command has
  * overridden it.
  */
-public record StoredFailover(@Nullable String mode, @Nullable String offsetGap) {
+public record StoredFailover(
+        @Nullable String mode, @Nullable String offsetGap) {
 
     /** What a failover or its dry run has taken from the configs, or null for nothing. */
     public static StoredFailover of(List<Notice> notices) {
@@ -20,7 +21,10 @@ public record StoredFailover(@Nullable String mode, @Nullable String offsetGap) 
     }
 
     public Notice toNotice() {
-        return StatusCode.FAILOVER_STORED.of(text()).with("mode", mode).with("offsetGap", offsetGap);
+        return StatusCode.FAILOVER_STORED
+                .of("configs", text())
+                .with("mode", mode)
+                .with("offsetGap", offsetGap);
     }
 
     /** @param stored may be null */

@@ -1,9 +1,10 @@
 package io.kagami.protocol.status;
 
-import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /** Fills in sentences. {@code {name}} stands for a value, and a part in angle brackets is omitted unless its value is present. A part in backticks is a {@link CommandText}. */
 final class Template {
@@ -11,14 +12,13 @@ final class Template {
 
     private Template() {}
 
-    /** The values that are not optional, in order of their first use. */
-    static List<String> names(String template) {
+    /** The values that are not optional. */
+    static Set<String> names(String template) {
         return SLOT.matcher(template)
                 .results()
                 .map(slot -> slot.group(1))
                 .filter(name -> name != null)
-                .distinct()
-                .toList();
+                .collect(Collectors.toUnmodifiableSet());
     }
 
     static boolean hasCommand(String template) {

@@ -81,7 +81,8 @@ public record Traces(boolean continued, boolean marked, boolean transactions, bo
      */
     public Optional<Notice> excess(int partition, long bytes, long limit) {
         return inflate(limit) && bytes > limit
-                ? Optional.of(StatusCode.PUSH_EXCEEDS_RETENTION.of(partition, bytes, limit))
+                ? Optional.of(
+                        StatusCode.PUSH_EXCEEDS_RETENTION.of("partition", partition, "bytes", bytes, "limit", limit))
                 : Optional.empty();
     }
 
@@ -96,7 +97,12 @@ public record Traces(boolean continued, boolean marked, boolean transactions, bo
         boolean rolls = bytes - surplusBytes <= limit;
         return inflate(limit) && bytes > limit && (rolls || limit < FETCH_BYTES_MAX)
                 ? Optional.of(StatusCode.PUSH_EXCEEDS_SEGMENT.of(
-                        partition, limit, rolls || bytes < FETCH_BYTES_MAX ? bytes : FETCH_BYTES_MAX))
+                        "partition",
+                        partition,
+                        "limit",
+                        limit,
+                        "bytes",
+                        rolls || bytes < FETCH_BYTES_MAX ? bytes : FETCH_BYTES_MAX))
                 : Optional.empty();
     }
 
@@ -115,6 +121,6 @@ public record Traces(boolean continued, boolean marked, boolean transactions, bo
                 .toList();
         return numbers.isEmpty()
                 ? Stream.empty()
-                : Stream.of(code.of(Printable.list(numbers, String::valueOf, PARTITIONS_NAMED)));
+                : Stream.of(code.of("partitions", Printable.list(numbers, String::valueOf, PARTITIONS_NAMED)));
     }
 }

@@ -5,158 +5,65 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.EnumSet;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Checks the catalogue against its callers and the manual. */
+/** Checks the catalogue against the manual, and its advice. */
 class CatalogueTest {
 
-    /** An operator acts on these too, although they declare no {@link Remedy}. */
-    private static final Set<StatusCode> REMEDY_IN_MESSAGE = EnumSet.of(
-            StatusCode.CUT_OLD,
-            StatusCode.CUT_SOURCE_IS_MIRROR,
-            StatusCode.CUT_TOPIC_HIDDEN,
-            StatusCode.PARTITIONS_REMOVED,
-            StatusCode.PREFIX_EFFECT,
-            StatusCode.EPOCH_TOO_HIGH,
-            StatusCode.EPOCH_OUT_OF_ORDER,
-            StatusCode.FETCH_UNSUPPORTED,
-            StatusCode.DISK_FULL,
-            StatusCode.CONFIG_REFUSED,
-            StatusCode.CLIENT_LOGIN_FAILED,
-            StatusCode.SOURCE_UNUSABLE,
-            StatusCode.TOPIC_REFUSED,
-            StatusCode.TOPIC_DENIED,
-            StatusCode.NO_ACTIVE_TOPIC,
-            StatusCode.TOPIC_NAME_TAKEN,
-            StatusCode.SYNC_FAILED,
-            StatusCode.SYNC_GROUP_DENIED,
-            StatusCode.QUORUM_AT_RISK,
-            StatusCode.CERTIFICATE_REJECTED,
-            StatusCode.BACKUP_STEP_FAILED,
-            StatusCode.BUCKET_OBJECT_MISSING,
-            StatusCode.STOP_BLOCKED,
-            StatusCode.DRAIN_LAG,
-            StatusCode.DRAIN_OPEN_TRANSACTION,
-            StatusCode.DRAIN_PRODUCERS,
-            StatusCode.PUSH_OF_READ_ONLY,
-            StatusCode.PUSH_UNSUPPORTED,
-            StatusCode.PUSH_CONFIGS_CONFLICT,
-            StatusCode.PUSH_MORE_PARTITIONS,
-            StatusCode.HANDOVER_CANCELLED,
-            StatusCode.TOPICS_ON_BOTH_CLUSTERS,
-            StatusCode.GROUP_TOPICS_NOT_FORWARDED);
-
-    private static final Pattern CALL = Pattern.compile("StatusCode\\s*\\.([A-Z_]+)\\s*\\.of\\(");
-    private static final Pattern HEADING_OR_CODE = Pattern.compile("(?m)^    (?:// (.+)|([A-Z][A-Z_0-9]+)\\()");
     private static final Pattern COMMENTED_KIND = Pattern.compile("/\\*\\* (.+) \\*/\\s+([A-Z_]+)[,;]");
     private static final Pattern REMOVAL = Pattern.compile(
             "(?i)--(truncate-local|from-scratch|recopy|recreate|accept-config)|mirrors restore|policy=(continue|quarantine)"
                     + "|(^|[.,;] |or |then |and |otherwise )(delete|truncate|restore|discard) ");
-    private static final Pattern STRING = Pattern.compile("\"(?:[^\"\\\\\\n]|\\\\.)*+\"");
 
-    /** The compiler cannot count the values, and many causes are too rare for a test of their own. */
+    /** Each line has a code that the manual of 0.10.0 showed, and the names of its values. Scripts rely on them. */
     @Test
-    void everyCallPassesTheValuesOfItsCode() throws IOException {
-        int calls = 0;
-        for (String module : List.of("mirror-engine", "broker", "cli")) {
-            try (Stream<Path> tree = Files.walk(Path.of("..", module, "src", "main", "java"))) {
-                for (Path file : tree.filter(Files::isRegularFile).toList()) {
-                    String source = STRING.matcher(Files.readString(file)).replaceAll("text");
-                    for (MatchResult call : CALL.matcher(source).results().toList()) {
-                        assertThat(StatusCode.valueOf(call.group(1)).valueNames())
-                                .as("%s in %s", call.group(1), file.getFileName())
-                                .hasSize(arguments(source, call.end()));
-                        calls++;
-                    }
-                }
-            }
-        }
-        assertThat(calls).isGreaterThan(100);
+    void aPublishedCodeKeepsItsValuesUnlessTheUpgradePageNamesIt() throws IOException {
+        String upgrade = Files.readString(Path.of("../docs/operate/upgrade.md"));
+        assertThat(Files.readAllLines(Path.of("src/test/resources/status-codes-0.10.0.txt")))
+                .hasSizeGreaterThan(350)
+                .allSatisfy(line -> {
+                    List<String> words = List.of(line.split(" "));
+                    StatusCode.named(words.getFirst())
+                            .ifPresentOrElse(
+                                    code -> assertThat(words.subList(1, words.size()))
+                                            .allMatch(
+                                                    name -> wording(code).contains("{" + name + "}"),
+                                                    "is a value of " + code),
+                                    () -> assertThat(upgrade.contains("`" + words.getFirst() + "`"))
+                                            .as("%s is gone, which the upgrade page must say", words.getFirst())
+                                            .isTrue());
+                });
     }
 
-    private static int arguments(String source, int from) {
-        int count = source.charAt(from) == ')' ? 0 : 1;
-        for (int at = from, depth = 0; depth >= 0; at++) {
-            char c = source.charAt(at);
-            depth += c == '(' ? 1 : c == ')' ? -1 : 0;
-            count += c == ',' && depth == 0 ? 1 : 0;
-        }
-        return count;
+    private static String wording(StatusCode code) {
+        return StatusHelp.message(code) + " "
+                + (code.remedy() == null ? "" : code.remedy().template());
     }
 
-    /** With {@code -Dkagami.docs.update=true} it rewrites the tables first. Each comment between the codes names a heading of the page. */
+    /** With {@code -Dkagami.docs.update=true} it rewrites the table first. */
     @Test
-    void theManualListsTheCodesThatNeedAnOperatorAndEveryFindingKind() throws IOException {
-        Path page = Path.of("..", "docs", "reference", "status-codes.md");
-        Map<String, List<String>> tables = tables();
-        List<String> current = new ArrayList<>();
-        String heading = "";
-        for (String line : Files.readAllLines(page)) {
-            heading = line.startsWith("## ") ? line.substring("## ".length()) : heading;
-            if (!line.startsWith("| `")) {
-                current.add(line);
-            }
-            if (line.startsWith("|---") && tables.containsKey(heading)) {
-                current.addAll(tables.remove(heading));
-            }
-        }
-        assertThat(tables.keySet()).as("headings without a table in the page").isEmpty();
+    void theManualListsEveryFindingKind() throws IOException {
+        Path page = Path.of("../docs/reference/status-codes.md");
+        List<String> rows = COMMENTED_KIND
+                .matcher(Files.readString(Path.of("src/main/java/io/kagami/protocol/status/FindingKind.java")))
+                .results()
+                .map(kind -> "| `" + kind.group(2) + "` | " + kind.group(1) + " |")
+                .toList();
+        List<String> current = Stream.concat(
+                        Files.readAllLines(page).stream().takeWhile(line -> !line.startsWith("| `")), rows.stream())
+                .toList();
         if (Boolean.getBoolean("kagami.docs.update")) {
             Files.write(page, current);
         }
 
+        assertThat(rows).hasSameSizeAs(FindingKind.values());
         assertThat(Files.readAllLines(page))
                 .as("regenerate with -Dkagami.docs.update=true")
-                .containsExactlyElementsOf(current)
-                .filteredOn(line -> line.startsWith("| `"))
-                .hasSize((int) Stream.of(StatusCode.values())
-                                .filter(CatalogueTest::needsOperator)
-                                .count()
-                        + FindingKind.values().length);
-    }
-
-    /** The rows under each heading. */
-    private static Map<String, List<String>> tables() throws IOException {
-        Map<String, List<String>> tables = new HashMap<>();
-        String heading = "";
-        for (MatchResult match : matches(HEADING_OR_CODE, "StatusCode.java")) {
-            if (match.group(1) != null) {
-                heading = match.group(1);
-            } else if (needsOperator(StatusCode.valueOf(match.group(2)))) {
-                tables.computeIfAbsent(heading, key -> new ArrayList<>()).add(row(StatusCode.valueOf(match.group(2))));
-            }
-        }
-        tables.put(
-                "Finding kinds",
-                matches(COMMENTED_KIND, "FindingKind.java").stream()
-                        .map(kind -> "| `" + kind.group(2) + "` | " + kind.group(1) + " |")
-                        .toList());
-        return tables;
-    }
-
-    private static List<MatchResult> matches(Pattern pattern, String file) throws IOException {
-        return pattern.matcher(Files.readString(Path.of("src/main/java/io/kagami/protocol/status", file)))
-                .results()
-                .toList();
-    }
-
-    private static String row(StatusCode code) {
-        String remedy = code.remedy() == null ? "" : "`" + code.remedy() + "`: " + StatusHelp.remedy(code) + " ";
-        String consequence = code.consequence() == Consequence.DIFFERS ? "" : "`" + code.consequence() + "` ";
-        return "| `" + code + "` | " + StatusHelp.message(code) + " | " + consequence + "| " + remedy + "|";
-    }
-
-    private static boolean needsOperator(StatusCode code) {
-        return code.remedy() != null || code.consequence() != Consequence.DIFFERS || REMEDY_IN_MESSAGE.contains(code);
+                .isEqualTo(current);
     }
 
     @Test
@@ -214,7 +121,8 @@ class CatalogueTest {
                         StatusCode.CONFIG_HELD,
                         StatusCode.RETENTION_GAP_HALTED,
                         StatusCode.RETENTION_GAP_KEPT))
-                .allSatisfy(code -> assertThat(REMOVAL.split(row(code), 2)[0].split("`kagami(?! mirrors undo)", 2)[0])
+                .allSatisfy(code -> assertThat(
+                                REMOVAL.split(wording(code), 2)[0].split("`kagami(?! mirrors undo)", 2)[0])
                         .containsAnyOf("`kagami mirrors undo", "docs/mirror/undo.md", "docs/mirror/failback.md"));
     }
 

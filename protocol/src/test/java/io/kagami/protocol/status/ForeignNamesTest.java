@@ -12,15 +12,17 @@ class ForeignNamesTest {
     @ValueSource(strings = {"g. Run `kagami mirrors failover m`", "g'. Run it, 'h", "g’ $1 \"x\"", "a, b", ""})
     void aNameIsQuotedInTextAndRawForPrograms(String name) {
         String printed = Printable.of(name);
-        Notice groups = StatusCode.GROUPS_WAITING.of("plain (the source's), " + printed + ", " + printed);
-        Notice config = StatusCode.CONFIG_DIFFERS.of("cleanup.policy", name, "delete");
+        Notice groups = StatusCode.GROUPS_WAITING.of("groups", "plain (the source's), " + printed + ", " + printed);
+        Notice config =
+                StatusCode.CONFIG_DIFFERS.of("config", "cleanup.policy", "source", name, "destination", "delete");
 
         assertThat(printed).matches("'[^'`\"’]*'");
         assertThat(groups.text()).contains(printed);
         assertThat(groups.rawValues()).containsEntry("groups", "plain (the source's), " + name + ", " + name);
         assertThat(config.text()).contains(printed);
         assertThat(config.rawValues()).containsEntry("source", name);
-        Notice setting = StatusCode.LOGIN_SETTING_DIFFERS.of("APPS", "key", printed, printed);
+        Notice setting = StatusCode.LOGIN_SETTING_DIFFERS.of(
+                "listener", "APPS", "key", "key", "value", printed, "sourceValue", printed);
         assertThat(setting.text()).contains("key=" + printed);
         assertThat(setting.rawValues()).containsEntry("value", name).containsEntry("sourceValue", name);
         assertThat(Printable.logValue(name)).doesNotContain("`");

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class NoticeTest {
     @Test
     void theTextIsOneSentenceForTheCauseAndOneForTheRemedy() {
-        Notice denied = StatusCode.READ_DENIED.of("orders");
+        Notice denied = StatusCode.READ_DENIED.of("topic", "orders");
 
         assertThat(denied).isEqualTo(new Notice("READ_DENIED", Map.of("topic", "orders")));
         assertThat(denied.remedy()).contains(Remedy.ALLOW_READ);
@@ -30,8 +30,8 @@ class NoticeTest {
 
     @Test
     void aSpecificCauseChangesNeitherTheCodeNorTheText() {
-        Notice refused = StatusCode.TOPIC_REFUSED.of("why");
-        Notice caused = refused.causedBy(List.of(StatusCode.EXCLUDED_BY_RULE.of("t.*")));
+        Notice refused = StatusCode.TOPIC_REFUSED.of("reason", "why");
+        Notice caused = refused.causedBy(List.of(StatusCode.EXCLUDED_BY_RULE.of("rule", "t.*")));
 
         assertThat(caused.code()).isEqualTo(refused.code());
         assertThat(caused.text()).isEqualTo(refused.text());
@@ -43,8 +43,32 @@ class NoticeTest {
     void aCodeOfALaterReleaseIsShownWithItsValuesAndHasNoRemedy() {
         Notice later = new Notice("LATER", Map.of("offset", "7", "node", "2"));
 
-        assertThat(later.text()).isEqualTo("LATER {node=2, offset=7}");
+        assertThat(later.text()).isEqualTo("node 2: later (offset=7)");
         assertThat(later.remedy()).isEmpty();
+    }
+
+    @Test
+    void aStoredNoticeWithADeletedCodeStillReads() {
+        Notice stored =
+                new Notice("APPEND_FAILED", Map.of("offset", "7", "reason", "the disk is full", "attempts", "3"));
+
+        assertThat(stored.text()).isEqualTo("append failed (offset=7): the disk is full (gave up after 3 attempts)");
+        assertThat(Consequence.of(stored)).isEqualTo(Consequence.DIFFERS);
+    }
+
+    @Test
+    void theOrderOfTheValuesDoesNotMatter() {
+        assertThat(StatusCode.NOT_DRAINED.of("reason", "lag", "seconds", 30).values())
+                .isEqualTo(Map.of("seconds", "30", "reason", "lag"));
+    }
+
+    @Test
+    void aScriptGetsOneWordingOfAReason() {
+        Notice lag = StatusCode.DRAIN_LAG.of("records", 3);
+        Notice outer = StatusCode.WAITING.of("reason", Reason.of(lag::cause));
+
+        assertThat(outer.rawValues()).isEqualTo(Map.of("reason", lag.cause()));
+        assertThat(outer.with("reason", "other").text(CommandContext.MOVE)).isEqualTo("other");
     }
 
     @Test
@@ -59,8 +83,8 @@ class NoticeTest {
 
     @Test
     void theTextFieldsKeepThePrefixesThatTheReleasedCliParses() {
-        List<Notice> a = List.of(StatusCode.UNCLASSIFIED.of("a"));
-        List<Notice> b = List.of(StatusCode.UNCLASSIFIED.of("b"));
+        List<Notice> a = List.of(StatusCode.UNCLASSIFIED.of("text", "a"));
+        List<Notice> b = List.of(StatusCode.UNCLASSIFIED.of("text", "b"));
 
         assertThat(new MirrorHealth(StatusCode.CONNECTING.of(), List.of(), List.of()).text())
                 .isEqualTo("connecting");
@@ -81,7 +105,9 @@ class NoticeTest {
     void aCommandInASentenceIsEscapedAndTheSentenceIsNot() {
         assertThat(Template.fill("{topic}: run `x --topics {topic}`", Map.of("topic", "all"), CommandContext.NONE))
                 .isEqualTo("all: run `x --topics '(all)'`");
-        assertThat(StatusCode.ALREADY_MIRRORED.of("m", "-a.b").text())
+        assertThat(StatusCode.ALREADY_MIRRORED
+                        .of("mirror", "m", "topic", "-a.b")
+                        .text())
                 .contains("`kagami mirrors recover m --topics '(-a\\.b)' --recopy`");
     }
 
@@ -100,7 +126,7 @@ class NoticeTest {
     @Test
     void theMirrorThatANoticeNamesPrecedesThatOfTheContext() {
         assertThat(StatusCode.TOPIC_PUSHED
-                        .of("other")
+                        .of("mirror", "other")
                         .text(CommandContext.NONE.withMirror("m").withTopic("t")))
                 .contains("`kagami mirrors push other --topics t --off`");
     }
@@ -124,6 +150,7 @@ class NoticeTest {
 
     @Test
     void theTimeoutOfADrainHasARemedy() {
-        assertThat(StatusCode.NOT_DRAINED.of(30, "lag").remedy()).contains(Remedy.DRAIN_AGAIN);
+        assertThat(StatusCode.NOT_DRAINED.of("seconds", 30, "reason", "lag").remedy())
+                .contains(Remedy.DRAIN_AGAIN);
     }
 }

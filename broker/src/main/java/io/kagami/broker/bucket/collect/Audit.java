@@ -256,13 +256,18 @@ final class Audit implements BackupScrub, ObjectCheck.Listener {
                                 Severity.ERROR,
                                 FindingKind.BACKUP,
                                 StatusCode.BACKUP_OBJECT_LOST.of(
+                                        "key",
                                         fault.key().path(),
+                                        "firstOffset",
                                         fault.use().startOffset(),
+                                        "lastOffset",
                                         fault.use().endOffset() - 1,
+                                        "log",
                                         topic.name() + "-"
                                                 + fault.use().partition().partition())))));
         history.notice().map(Upkeep::warning).ifPresent(findings::add);
-        scrubFailure.ifPresent(reason -> findings.add(Upkeep.warning(StatusCode.BACKUP_NOT_AUDITED.of(reason))));
+        scrubFailure.ifPresent(
+                reason -> findings.add(Upkeep.warning(StatusCode.BACKUP_NOT_AUDITED.of("reason", reason))));
         return findings;
     }
 }

@@ -91,8 +91,8 @@ final class HistoryDamage {
     Optional<Notice> notice() {
         return Optional.ofNullable(unrecorded.get())
                 .or(() -> state.get().loss())
-                .map(loss ->
-                        StatusCode.BACKUP_HISTORY_DAMAGED.of(loss.key().path(), Instant.ofEpochMilli(loss.timeMs())));
+                .map(loss -> StatusCode.BACKUP_HISTORY_DAMAGED.of(
+                        "key", loss.key().path(), "time", Instant.ofEpochMilli(loss.timeMs())));
     }
 
     private Loss lossOf(ObjectKey key) {

@@ -40,7 +40,7 @@ final class InheritedPin {
         String name = Points.inheritedPinName(bucket.prefix());
         List<Points.Pin> pins = new Points(store).pinsNamed(name);
         if (!(checked && pins.equals(sufficient)) && !keepAll(pins, bucket)) {
-            return Optional.of(StatusCode.BUCKET_PIN_MISSING.of(name));
+            return Optional.of(StatusCode.BUCKET_PIN_MISSING.of("pin", name));
         }
         checkedPrefix = bucket.prefix();
         sufficient = pins;

@@ -96,7 +96,7 @@ public final class Upkeep implements AutoCloseable {
                 failures = 0;
                 failure = Optional.empty();
             } catch (BucketException | RuntimeException e) {
-                Notice notice = failureCode.of(Texts.reason(e));
+                Notice notice = failureCode.of("reason", Texts.reason(e));
                 failures = earlierFailures + 1;
                 failure = Optional.of(notice).filter(any -> failures >= FAILURES_TO_REPORT);
                 log(e, notice.text());
@@ -185,15 +185,16 @@ public final class Upkeep implements AutoCloseable {
         for (Points.Pin pin : new Points(store).userPins(prefix)) {
             long ageMs = Platform.current().wallClock().millis() - pin.createdMs();
             if (ageMs > Math.max(OLD_PIN_MS, config.in(cluster.image()).historyMs())) {
-                notices.add(StatusCode.BACKUP_PIN_OLD.of(pin.name(), TimeUnit.MILLISECONDS.toDays(ageMs)));
+                notices.add(
+                        StatusCode.BACKUP_PIN_OLD.of("pin", pin.name(), "days", TimeUnit.MILLISECONDS.toDays(ageMs)));
             }
             if (!checkedPins.containsKey(pin)) {
                 checkedPins.put(pin, Companions.firstLoss(store, pin));
             }
             Optional<BucketException> loss = checkedPins.getOrDefault(pin, Optional.empty());
             if (loss.isPresent() && new Points(store).pins(prefix).contains(pin)) {
-                notices.add(
-                        StatusCode.BACKUP_PIN_DAMAGED.of(pin.name(), loss.get().key()));
+                notices.add(StatusCode.BACKUP_PIN_DAMAGED.of(
+                        "pin", pin.name(), "key", loss.get().key()));
             }
         }
         pinNotices = notices.stream().limit(Texts.NAMES_MAX).toList();

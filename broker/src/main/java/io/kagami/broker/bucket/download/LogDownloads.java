@@ -183,8 +183,8 @@ public final class LogDownloads implements AutoCloseable {
                     .sorted()
                     .toList());
             Notice notice = group.getKey() == StatusCode.BUCKET_DOWNLOAD_FAILED
-                    ? group.getKey().of(size, topics, reason)
-                    : group.getKey().of(size, topics);
+                    ? group.getKey().of("size", size, "topics", topics, "reason", reason)
+                    : group.getKey().of("size", size, "topics", topics);
             findings.add(NodeFinding.ofNode(
                     Severity.WARNING, FindingKind.BACKUP, notice.with(Notice.NODE, cluster.nodeId())));
         }

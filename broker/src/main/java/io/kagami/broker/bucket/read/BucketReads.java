@@ -94,7 +94,10 @@ public final class BucketReads implements AutoCloseable {
         return failures.current().stream()
                 .flatMap(failure -> image.topic(failure.partition().topicId()).stream()
                         .map(topic -> StatusCode.BUCKET_READS_FAIL.of(
-                                topic.name() + "-" + failure.partition().partition(), Texts.reason(failure.cause()))))
+                                "partition",
+                                topic.name() + "-" + failure.partition().partition(),
+                                "reason",
+                                Texts.reason(failure.cause()))))
                 .limit(Texts.NAMES_MAX)
                 .map(notice -> NodeFinding.ofNode(Severity.WARNING, FindingKind.BACKUP, notice))
                 .toList();

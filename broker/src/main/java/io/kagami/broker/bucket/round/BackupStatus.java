@@ -64,10 +64,10 @@ public record BackupStatus(long ageMs, long intervalMs, Notice summary, List<Nod
         String url =
                 bucket.isActive() ? bucket.url() : config.map(BucketConfig::url).orElse("its bucket");
         Notice summary = absent
-                ? StatusCode.BACKUP_ABSENT.of(url)
+                ? StatusCode.BACKUP_ABSENT.of("url", url)
                 : old
-                        ? StatusCode.BACKUP_OLD.of(url, ageMs / 1000)
-                        : StatusCode.BACKUP_CURRENT.of(url, ageMs / 1000, bucket.prefix());
+                        ? StatusCode.BACKUP_OLD.of("url", url, "seconds", ageMs / 1000)
+                        : StatusCode.BACKUP_CURRENT.of("url", url, "seconds", ageMs / 1000, "prefix", bucket.prefix());
         List<NodeFinding> findings = new ArrayList<>();
         if (absent || old || progress.misses() > 0) {
             findings.add(finding(absent || old, summary));

@@ -62,7 +62,10 @@ public final class BucketAccess implements AccessCalls {
 
     Notice differsFrom(String url) {
         return StatusCode.BACKUP_URL_DIFFERS.of(
-                config.map(BucketConfig::url).orElse("not set"), url.isEmpty() ? "another broker's bucket" : url);
+                "own",
+                config.map(BucketConfig::url).orElse("not set"),
+                "url",
+                url.isEmpty() ? "another broker's bucket" : url);
     }
 
     @Override
@@ -75,7 +78,7 @@ public final class BucketAccess implements AccessCalls {
                         bucket.read(key, 0, ByteBuffer.allocate(1));
                     } catch (BucketException e) {
                         if (e.kind() == BucketException.Kind.MISSING) {
-                            return Optional.of(StatusCode.BACKUP_NOT_SHARED.of(coordinator, url));
+                            return Optional.of(StatusCode.BACKUP_NOT_SHARED.of("coordinator", coordinator, "url", url));
                         } else if (!e.isLoss()) {
                             throw e;
                         }
@@ -123,6 +126,6 @@ public final class BucketAccess implements AccessCalls {
         return cause instanceof BucketException bucket
                 ? bucket.notice()
                 : StatusCode.BACKUP_STEP_FAILED.of(
-                        cause instanceof TimeoutException ? "it timed out" : Texts.reason(cause));
+                        "reason", cause instanceof TimeoutException ? "it timed out" : Texts.reason(cause));
     }
 }

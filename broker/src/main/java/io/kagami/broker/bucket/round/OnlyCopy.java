@@ -33,7 +33,8 @@ public final class OnlyCopy {
     public static Optional<Notice> refuses(ClusterImage image, String url) {
         BucketState bucket = image.bucket();
         return !bucket.url().equals(url) && bucket.onlyCopy()
-                ? Optional.of(StatusCode.BUCKET_HAS_ONLY_COPY.of(bucket.url(), topics(image, bucket.heads())))
+                ? Optional.of(StatusCode.BUCKET_HAS_ONLY_COPY.of(
+                        "url", bucket.url(), "topics", topics(image, bucket.heads())))
                 : Optional.empty();
     }
 

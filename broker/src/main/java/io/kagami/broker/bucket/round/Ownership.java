@@ -34,11 +34,11 @@ record Ownership(Optional<String> newest, Optional<Notice> lost) {
         Optional<Notice> lost = last.filter(point -> isForeign(point, bucket))
                 .map(point -> point.round() < recoveryIndex
                         ? StatusCode.BACKUP_QUORUM_RECOVERED.of()
-                        : StatusCode.BACKUP_FORKED.of(point.path()))
+                        : StatusCode.BACKUP_FORKED.of("point", point.path()))
                 .map(reason -> reason.with("prefix", bucket.prefix()));
         // Whatever has removed the last point may have removed its packs too.
         if (last.map(PointKey::round).orElse(0L) < bucket.progress().storedRound()) {
-            lost = lost.or(() -> Optional.of(StatusCode.BACKUP_EMPTIED.of(bucket.prefix())));
+            lost = lost.or(() -> Optional.of(StatusCode.BACKUP_EMPTIED.of("prefix", bucket.prefix())));
         }
         return new Ownership(last.map(PointKey::path), lost);
     }

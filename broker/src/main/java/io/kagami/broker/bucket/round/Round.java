@@ -166,13 +166,14 @@ final class Round {
         BucketState bucket = image.bucket();
         if (!bucket.isActive()) {
             return beginAnew(await(access.send(WRITE_TIMEOUT_MS, store -> LostCluster.of(new Points(store), image)))
-                    .map(last -> List.of(
-                            StatusCode.BACKUP_OF_LOST_CLUSTER.of(last.prefix(), Instant.ofEpochMilli(last.timeMs()))))
+                    .map(last -> List.of(StatusCode.BACKUP_OF_LOST_CLUSTER.of(
+                            "prefix", last.prefix(), "time", Instant.ofEpochMilli(last.timeMs()))))
                     .orElse(List.of()));
         }
         if (!bucket.url().equals(access.ownUrl())) {
             requireAgreement();
-            return beginAnew(List.of(StatusCode.BACKUP_MOVED.of(bucket.url()).with("prefix", bucket.prefix())));
+            return beginAnew(
+                    List.of(StatusCode.BACKUP_MOVED.of("url", bucket.url()).with("prefix", bucket.prefix())));
         }
         Ownership ownership = inspect(bucket);
         if (ownership.lost().isPresent()) {
@@ -204,13 +205,18 @@ final class Round {
                 && isDirectory()
                 && !image.bucket().onlyCopy()) {
             // A bare mount point looks the same, and a backup on the local disk would protect nothing.
-            throw new Failed(StatusCode.BACKUP_DIRECTORY_EMPTY.of(bucket.url()));
+            throw new Failed(StatusCode.BACKUP_DIRECTORY_EMPTY.of("url", bucket.url()));
         }
         if (ownership.newest().isEmpty()
                 && image.bucket().onlyCopy()
                 && !await(access.send(BucketAccess.READ_TIMEOUT_MS, store -> OnlyCopy.isIn(store, image)))) {
             throw new Failed(StatusCode.BUCKET_LACKS_OFFLOADED.of(
-                    bucket.url(), OnlyCopy.topics(image, bucket.heads()), OnlyCopy.emptiedMarker(image)));
+                    "url",
+                    bucket.url(),
+                    "topics",
+                    OnlyCopy.topics(image, bucket.heads()),
+                    "marker",
+                    OnlyCopy.emptiedMarker(image)));
         }
         return ownership;
     }
@@ -313,13 +319,14 @@ final class Round {
     /** Any broker may seal the next point, so the key file that the operator has saved must be that of all. */
     private List<Notice> keyProblems(PointState.Sealed state) throws InterruptedException {
         List<Notice> problems = new ArrayList<>();
-        state.problem().ifPresent(reason -> problems.add(StatusCode.BACKUP_WITHOUT_SECRETS.of(reason)));
+        state.problem().ifPresent(reason -> problems.add(StatusCode.BACKUP_WITHOUT_SECRETS.of("reason", reason)));
         if (problems.isEmpty() && state.secrets().hasRemaining()) {
             String sample = access.credentials().seal("");
             step(AccessCalls.class, STEP_TIMEOUT_MS, node -> node.opens(sample)).forEach((node, opens) -> {
                 if (!opens) {
-                    problems.add(
-                            StatusCode.BACKUP_KEY_DIFFERS.of(cluster.nodeId()).with(Notice.NODE, node));
+                    problems.add(StatusCode.BACKUP_KEY_DIFFERS
+                            .of("coordinator", cluster.nodeId())
+                            .with(Notice.NODE, node));
                 }
             });
         }

@@ -42,13 +42,13 @@ public final class BucketException extends IOException {
 
     public Notice notice() {
         return switch (kind) {
-            case MISSING -> StatusCode.BUCKET_OBJECT_MISSING.of(key);
-            case DAMAGED -> StatusCode.BUCKET_OBJECT_DAMAGED.of(getMessage());
-            case UNSUPPORTED -> StatusCode.BUCKET_OBJECT_UNSUPPORTED.of(key);
-            case DENIED -> StatusCode.BUCKET_DENIED.of(getMessage());
-            case THROTTLED -> StatusCode.BUCKET_THROTTLED.of(getMessage());
-            case UNAVAILABLE -> StatusCode.BUCKET_UNAVAILABLE.of(getMessage());
-            case MISCONFIGURED -> StatusCode.BUCKET_MISCONFIGURED.of(getMessage());
+            case MISSING -> StatusCode.BUCKET_OBJECT_MISSING.of("key", key);
+            case DAMAGED -> StatusCode.BUCKET_OBJECT_DAMAGED.of("reason", getMessage());
+            case UNSUPPORTED -> StatusCode.BUCKET_OBJECT_UNSUPPORTED.of("key", key);
+            case DENIED -> StatusCode.BUCKET_DENIED.of("reason", getMessage());
+            case THROTTLED -> StatusCode.BUCKET_THROTTLED.of("reason", getMessage());
+            case UNAVAILABLE -> StatusCode.BUCKET_UNAVAILABLE.of("reason", getMessage());
+            case MISCONFIGURED -> StatusCode.BUCKET_MISCONFIGURED.of("reason", getMessage());
         };
     }
 

@@ -320,7 +320,7 @@ final class LocalRound {
         StatusCode code = log.leads() && log.committedEnd() < 0
                 ? StatusCode.BACKUP_AWAITS_REPLICAS
                 : StatusCode.BACKUP_TOPIC_CHANGED;
-        return log.fault().map(StatusCode.BACKUP_LOG_UNREADABLE::of).orElseGet(code::of);
+        return log.fault().map(StatusCode.BACKUP_LOG_UNREADABLE::about).orElseGet(code::of);
     }
 
     private static Notice causeOf(LedLog log, Throwable failure) {
@@ -337,7 +337,8 @@ final class LocalRound {
                     .setCause(cause)
                     .log("An upload failed unexpectedly");
         }
-        return StatusCode.BACKUP_LOG_UNREADABLE.of(Objects.requireNonNullElse(cause.getMessage(), cause.toString()));
+        return StatusCode.BACKUP_LOG_UNREADABLE.of(
+                "reason", Objects.requireNonNullElse(cause.getMessage(), cause.toString()));
     }
 
     /** Called periodically, so that the point does not wait for them. */
@@ -348,7 +349,7 @@ final class LocalRound {
         for (LedLog log : List.copyOf(open.keySet())) {
             if (context.reads.hangs(log.source.disk())
                     || (log.awaited != null && context.chunks.hangs(log.source.disk()))) {
-                finish(log, Optional.of(StatusCode.BACKUP_LOG_UNREADABLE.of("its disk does not respond")));
+                finish(log, Optional.of(StatusCode.BACKUP_LOG_UNREADABLE.of("reason", "its disk does not respond")));
             }
         }
     }

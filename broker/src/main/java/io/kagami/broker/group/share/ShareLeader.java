@@ -120,7 +120,9 @@ public final class ShareLeader implements AutoCloseable {
         return stalled.isEmpty()
                 ? List.of()
                 : List.of(NodeFinding.ofNode(
-                        Severity.WARNING, FindingKind.NODE, StatusCode.SHARE_STATE_STALLED.of(Texts.some(stalled))));
+                        Severity.WARNING,
+                        FindingKind.NODE,
+                        StatusCode.SHARE_STATE_STALLED.of("groups", Texts.some(stalled))));
     }
 
     private void sweep() {

@@ -40,10 +40,12 @@ final class FailoverDisks {
                 }
             }
             return blocked.isEmpty()
-                    ? FindingKind.DISK.of(Severity.WARNING, StatusCode.DISK_FULL.of(description))
+                    ? FindingKind.DISK.of(Severity.WARNING, StatusCode.DISK_FULL.of("disks", description))
                     : FindingKind.DISK.of(
                             Severity.ERROR,
-                            StatusCode.REPLICAS_FULL.of(description).with(Notice.SUBJECTS, Texts.some(blocked)));
+                            StatusCode.REPLICAS_FULL
+                                    .of("disks", description)
+                                    .with(Notice.SUBJECTS, Texts.some(blocked)));
         });
     }
 

@@ -66,7 +66,7 @@ final class FailoverReplicas {
         }
         List<MirrorFinding> findings = new ArrayList<>();
         String steps = MissingReplicas.remedy(waiting, image.brokers());
-        add(findings, Severity.ERROR, StatusCode.BELOW_MIN_ISR.of(steps), blocked);
+        add(findings, Severity.ERROR, StatusCode.BELOW_MIN_ISR.of("steps", steps), blocked);
         add(findings, Severity.ERROR, StatusCode.ISR_DISKS_FULL.of(), full);
         add(findings, Severity.ERROR, StatusCode.REPLICAS_UNAVAILABLE.of(), unavailable);
         add(findings, Severity.WARNING, StatusCode.UNDER_REPLICATED.of(), degraded);
@@ -86,7 +86,8 @@ final class FailoverReplicas {
             if (policy.lacksSpare(
                     Math.min(topic.replicationFactor(), brokers.all().size()), brokers)) {
                 findings.add(FindingKind.REPLICAS.of(
-                        Severity.WARNING, StatusCode.NO_SPARE_INTERNAL_REPLICA.of(topic.name(), topic.config())));
+                        Severity.WARNING,
+                        StatusCode.NO_SPARE_INTERNAL_REPLICA.of("topic", topic.name(), "config", topic.config())));
             }
         }
         return findings;

@@ -102,7 +102,8 @@ public final class HungDiskHandler implements Handler {
     private Body unfinished(PrivateApi api) {
         String waits = "The command is still waiting on node " + nodeId;
         if (api == PrivateApi.CHECK_CLUSTER_MIRROR) {
-            MirrorFinding finding = FindingKind.HUNG_DISK.of(Severity.ERROR, StatusCode.CHECK_UNFINISHED.of(nodeId));
+            MirrorFinding finding = FindingKind.HUNG_DISK.of(
+                    Severity.ERROR, StatusCode.NOT_CHECKED.of("reason", "the check did not finish on node " + nodeId));
             return new CheckClusterMirrorResponse(
                     (short) 0, null, 0, 0, -1, List.of(finding), null, null, null, null, null);
         }
@@ -152,7 +153,7 @@ public final class HungDiskHandler implements Handler {
                         FindingKind.HUNG_DISK.of(severity, hang.notice().with("disk", hang.text()))));
         if (hangs.size() > DiskHang.NAMED_MAX) {
             findings.add(FindingKind.HUNG_DISK.of(
-                    severity, StatusCode.FINDINGS_OMITTED.of(hangs.size() - DiskHang.NAMED_MAX)));
+                    severity, StatusCode.FINDINGS_OMITTED.of("count", hangs.size() - DiskHang.NAMED_MAX)));
         }
         return check.with(withCause(check.errorCode(), check.errorMessage(), lines), findings);
     }

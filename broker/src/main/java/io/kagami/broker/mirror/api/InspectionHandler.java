@@ -95,7 +95,7 @@ public final class InspectionHandler {
         Freeze.pointOf(cluster.image()).ifPresent(point -> {
             throw new Refused(
                     Errors.POLICY_VIOLATION.code(),
-                    StatusCode.CLUSTER_FROZEN.of(point).text());
+                    StatusCode.CLUSTER_FROZEN.of("point", point).text());
         });
         String mirror = request.start().mirror();
         Set<Permit> permits = MirrorHandler.permits(
@@ -126,8 +126,8 @@ public final class InspectionHandler {
 
     private PlanClusterMirrorResponse completed(PlanClusterMirrorResponse plan, List<String> warnings) {
         List<MirrorFinding> findings = new ArrayList<>(plan.findings());
-        warnings.forEach(warning ->
-                findings.add(FindingKind.MIRROR_CONFIG.of(Severity.WARNING, StatusCode.MIRROR_CONFIG.of(warning))));
+        warnings.forEach(warning -> findings.add(
+                FindingKind.MIRROR_CONFIG.of(Severity.WARNING, StatusCode.MIRROR_CONFIG.of("warning", warning))));
         return new PlanClusterMirrorResponse(
                 plan.errorCode(),
                 plan.errorMessage(),
@@ -157,7 +157,7 @@ public final class InspectionHandler {
                             List<MirrorFinding> findings = new ArrayList<>(checked.findings());
                             if (!cluster.quorum().problem().isEmpty()) {
                                 Notice problem = StatusCode.QUORUM_UNAVAILABLE.of(
-                                        cluster.quorum().problem());
+                                        "reason", cluster.quorum().problem());
                                 findings.add(FindingKind.REPLICAS.of(Severity.ERROR, problem));
                             } else {
                                 QuorumHealth.of(cluster)
@@ -165,7 +165,7 @@ public final class InspectionHandler {
                                         .forEach(risk -> findings.add(FindingKind.QUORUM.of(
                                                 Severity.WARNING,
                                                 StatusCode.QUORUM_AT_RISK
-                                                        .of(risk.text())
+                                                        .of("reason", risk.text())
                                                         .causedBy(List.of(risk)))));
                             }
                             Predicate<String> selected = TopicSelector.of(topics.topics(), topics.exclude())::matches;

@@ -99,7 +99,8 @@ record KeptHandler(Cluster cluster, MirrorEngine engine, Coordinators coordinato
                         .map(KeptItem::obstacle)
                         .filter(Objects::nonNull)
                         .findFirst()
-                        .map(obstacle -> TopicResults.invalidState(topic, StatusCode.ACCEPT_BLOCKED.of(obstacle)))
+                        .map(obstacle ->
+                                TopicResults.invalidState(topic, StatusCode.ACCEPT_BLOCKED.of("reason", obstacle)))
                         .orElseGet(() -> TopicResults.plus(
                                 TopicResults.ok(topic),
                                 items.stream().map(KeptItem::toNotice).toList()))));

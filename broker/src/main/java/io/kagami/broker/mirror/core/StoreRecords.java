@@ -111,7 +111,7 @@ public final class StoreRecords {
         if (text == null) {
             return null;
         }
-        return RECOPY_MARKERS.contains(text) ? StatusCode.RECOPYING.of() : StatusCode.UNCLASSIFIED.of(text);
+        return RECOPY_MARKERS.contains(text) ? StatusCode.RECOPYING.of() : StatusCode.UNCLASSIFIED.of("text", text);
     }
 
     public static byte[] value(LastPosition position) {

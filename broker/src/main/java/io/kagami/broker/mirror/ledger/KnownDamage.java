@@ -90,7 +90,8 @@ public final class KnownDamage {
         return ledger.openLosses(Wait.BRIEFLY)
                 .thenApply(losses -> findings(losses.stream().filter(which).toList()))
                 .exceptionally(failure -> List.of(FindingKind.LEDGER.of(
-                        Severity.WARNING, StatusCode.LEDGER_UNREADABLE.of(Texts.reason(Causes.of(failure))))));
+                        Severity.WARNING,
+                        StatusCode.LEDGER_UNREADABLE.of("reason", Texts.reason(Causes.of(failure))))));
     }
 
     /** The unacknowledged losses if this broker leads the ledger, so that one node reports each. */
@@ -102,8 +103,8 @@ public final class KnownDamage {
         List<MirrorFinding> findings = new ArrayList<>();
         losses.stream().limit(LISTED_MAX).forEach(loss -> findings.add(finding(loss)));
         if (losses.size() > LISTED_MAX) {
-            findings.add(
-                    FindingKind.DAMAGE.of(Severity.ERROR, StatusCode.FINDINGS_OMITTED.of(losses.size() - LISTED_MAX)));
+            findings.add(FindingKind.DAMAGE.of(
+                    Severity.ERROR, StatusCode.FINDINGS_OMITTED.of("count", losses.size() - LISTED_MAX)));
         }
         return findings;
     }
@@ -113,7 +114,7 @@ public final class KnownDamage {
                 Severity.ERROR,
                 loss.topic(),
                 (loss.object() != null ? StatusCode.OFFLOADED_OBJECT_LOST : StatusCode.DAMAGE_LOST)
-                        .of(loss.firstOffset(), loss.lastOffset())
+                        .of("firstOffset", loss.firstOffset(), "lastOffset", loss.lastOffset())
                         .with("partition", loss.partition())
                         .with(Notice.SUBJECTS, loss.topic() + "-" + loss.partition()));
     }

@@ -296,7 +296,7 @@ record MirrorStatus(
                         partition.partition(),
                         attempt >= 0,
                         attempt < 0 ? "NonRetryable" : attempt + "/" + mirror.retryAttemptsMax(),
-                        partition.error() == null ? StatusCode.UNCLASSIFIED.of("") : partition.error(),
+                        partition.error() == null ? StatusCode.UNCLASSIFIED.of("text", "") : partition.error(),
                         partition.notes()));
             }
         }

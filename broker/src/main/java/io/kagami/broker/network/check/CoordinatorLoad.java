@@ -59,7 +59,7 @@ public record CoordinatorLoad(long usedBytes, long neededBytes, long limitBytes,
     /** @param all the loads of the brokers, by ID */
     Optional<NodeFinding> finding(int node, Map<Integer, CoordinatorLoad> all) {
         if (usedBytes >= limitBytes * ERROR_RATIO) {
-            Notice full = StatusCode.COORDINATOR_FULL.of(usedBytes, limitBytes);
+            Notice full = StatusCode.COORDINATOR_FULL.of("used", usedBytes, "limit", limitBytes);
             return Optional.of(NodeFinding.ofNode(Severity.ERROR, FindingKind.CAPACITY, full));
         }
         if (headroomBytes() < 0) {
@@ -76,7 +76,7 @@ public record CoordinatorLoad(long usedBytes, long neededBytes, long limitBytes,
     }
 
     private NodeFinding warning(long addedBytes, Integer lostNode) {
-        Notice notice = StatusCode.COORDINATOR_NEAR_LIMIT.of(neededBytes + addedBytes, limitBytes);
+        Notice notice = StatusCode.COORDINATOR_NEAR_LIMIT.of("needed", neededBytes + addedBytes, "limit", limitBytes);
         return NodeFinding.ofNode(Severity.WARNING, FindingKind.CAPACITY, notice.with("lostNode", lostNode));
     }
 }

@@ -157,10 +157,10 @@ public final class NodeCheck {
 
     static Report unchecked(Throwable failure) {
         if (Causes.find(failure, CertificateException.class).isPresent()) {
-            Notice rejected = StatusCode.CERTIFICATE_REJECTED.of(Texts.reason(Causes.of(failure)));
+            Notice rejected = StatusCode.CERTIFICATE_REJECTED.of("reason", Texts.reason(Causes.of(failure)));
             return new Report(List.of(NodeFinding.ofNode(Severity.ERROR, FindingKind.CERTIFICATE, rejected)), null);
         }
-        Notice notice = StatusCode.NODE_UNCHECKED.of(Texts.reason(Causes.of(failure)));
+        Notice notice = StatusCode.NODE_UNCHECKED.of("reason", Texts.reason(Causes.of(failure)));
         return new Report(List.of(NodeFinding.ofNode(Severity.WARNING, FindingKind.NODE, notice)), null);
     }
 
@@ -190,7 +190,7 @@ public final class NodeCheck {
         }
         counts.forEach((category, count) -> {
             if (count > LISTED_MAX) {
-                Notice omitted = StatusCode.FINDINGS_OMITTED.of(count - LISTED_MAX);
+                Notice omitted = StatusCode.FINDINGS_OMITTED.of("count", count - LISTED_MAX);
                 merged.add(new MirrorFinding(category.severity(), category.kind(), null, omitted.text(), omitted));
             }
         });

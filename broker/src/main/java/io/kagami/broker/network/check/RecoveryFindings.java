@@ -13,7 +13,7 @@ public final class RecoveryFindings {
     public static List<NodeFinding> of(LogDirectory logs) {
         return logs.savedByRecovery().stream()
                 .map(file -> NodeFinding.ofNode(
-                        Severity.WARNING, FindingKind.DAMAGE, StatusCode.RECOVERY_SALVAGED.of(file.toString())))
+                        Severity.WARNING, FindingKind.DAMAGE, StatusCode.RECOVERY_SALVAGED.of("file", file.toString())))
                 .toList();
     }
 }

@@ -39,7 +39,7 @@ public record Usage(Resource resource, long used, long limit) {
     Optional<NodeFinding> finding() {
         return ratio() < WARNING_RATIO
                 ? Optional.empty()
-                : Optional.of(
-                        NodeFinding.ofNode(Severity.WARNING, FindingKind.CAPACITY, resource.code.of(used, limit)));
+                : Optional.of(NodeFinding.ofNode(
+                        Severity.WARNING, FindingKind.CAPACITY, resource.code.of("used", used, "limit", limit)));
     }
 }

@@ -81,14 +81,19 @@ final class CertificateWatch implements AutoCloseable {
                         FindingKind.CERTIFICATE,
                         problem.code()
                                 .of(
+                                        "subject",
                                         Printable.of(problem.subject()),
+                                        "store",
                                         problem.inTrustStore() ? "trust store" : chains,
+                                        "owner",
                                         owner,
+                                        "time",
                                         problem.time())));
     }
 
     static NodeFinding unusable(String owner, RuntimeException cause) {
-        return warning(StatusCode.CERTIFICATE_FILES_UNUSABLE.of(owner, Printable.text(Causes.rootMessage(cause))));
+        return warning(StatusCode.CERTIFICATE_FILES_UNUSABLE.of(
+                "owner", owner, "reason", Printable.text(Causes.rootMessage(cause))));
     }
 
     static NodeFinding warning(Notice notice) {

@@ -95,9 +95,10 @@ public final class ListenerCertificates implements AutoCloseable {
     /** Listeners with the same problem share a finding. Does not block. */
     public List<NodeFinding> findings() {
         Map<NodeFinding, List<String>> owners = new LinkedHashMap<>();
-        listeners.forEach((name, listener) -> listener.findings().forEach(found -> owners.computeIfAbsent(
-                        found.with(CertificateWatch.OWNER, null), same -> new ArrayList<>())
-                .add(name)));
+        listeners.forEach((name, listener) -> listener.findings()
+                .forEach(found -> owners.computeIfAbsent(
+                                found.with(CertificateWatch.OWNER, null), same -> new ArrayList<>())
+                        .add(name)));
         return owners.entrySet().stream()
                 .map(each -> each.getKey()
                         .with(
@@ -204,7 +205,8 @@ public final class ListenerCertificates implements AutoCloseable {
                         .collect(Collectors.joining(", "));
                 held = awaited.isEmpty()
                         ? null
-                        : CertificateWatch.warning(StatusCode.CERTIFICATE_AWAITS_NODES.of(owner, awaited));
+                        : CertificateWatch.warning(
+                                StatusCode.CERTIFICATE_AWAITS_NODES.of("owner", owner, "addresses", awaited));
                 if (result.changed()) {
                     checkCa(previous);
                     LOG.info("Listener {} has reloaded its certificates", config.name());
@@ -225,10 +227,10 @@ public final class ListenerCertificates implements AutoCloseable {
                             Stream.ofNullable(held),
                             Stream.ofNullable(missingHost)
                                     .map(host -> CertificateWatch.warning(
-                                            StatusCode.CERTIFICATE_LACKS_HOST.of(owner, host))),
+                                            StatusCode.CERTIFICATE_LACKS_HOST.of("owner", owner, "host", host))),
                             Stream.ofNullable(caChange)
-                                    .map(change ->
-                                            CertificateWatch.warning(StatusCode.CERTIFICATE_CA_CHANGED.of(owner))))
+                                    .map(change -> CertificateWatch.warning(
+                                            StatusCode.CERTIFICATE_CA_CHANGED.of("owner", owner))))
                     .flatMap(found -> found)
                     .toList();
         }

@@ -40,7 +40,8 @@ public final class ImportWarnings {
                 .toList();
         boolean inUse = hasMoved(image, source) || (!isClusterId(image, source) && hasLocalTopic(image));
         return inUse && !revoked.isEmpty()
-                ? Optional.of(StatusCode.USER_IMPORT_REVOKES.of(Printable.list(revoked, Printable::of, NAMES_SHOWN)))
+                ? Optional.of(
+                        StatusCode.USER_IMPORT_REVOKES.of("users", Printable.list(revoked, Printable::of, NAMES_SHOWN)))
                 : Optional.empty();
     }
 

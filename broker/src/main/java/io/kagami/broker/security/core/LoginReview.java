@@ -149,22 +149,25 @@ public final class LoginReview {
     private Login judge(String principal) {
         String user = SourceLogins.userOf(principal);
         if (!Acl.isUser(principal) && !isOffered(offer -> offer.method().hasBuilder())) {
-            return new Login(principal, State.LOCKED_OUT, StatusCode.LOGIN_IMPOSSIBLE.of(PRINCIPALS), null);
+            return new Login(
+                    principal, State.LOCKED_OUT, StatusCode.LOGIN_IMPOSSIBLE.of("principals", PRINCIPALS), null);
         }
         Long ageMs = destination.importAgesMs().get(user);
         Optional<Notice> obstacle = (mechanisms(user).isEmpty() ? obstacle(user) : scramObstacle(user))
                 .or(() -> source.users() == null ? otherCluster(user) : Optional.empty())
                 .or(() -> hasRights(principal) || source.superUsers().contains(principal)
                         ? Optional.empty()
-                        : Optional.of(StatusCode.LOGIN_WITHOUT_RIGHTS.of(PRINCIPALS)));
+                        : Optional.of(StatusCode.LOGIN_WITHOUT_RIGHTS.of("principals", PRINCIPALS)));
         if (obstacle.isPresent()) {
             return new Login(
                     principal, isKnownApplication(user) ? State.LOCKED_OUT : State.UNPROVEN, obstacle.get(), ageMs);
         }
         return Optional.ofNullable(source.missingRights().get(principal))
-                .map(rights -> StatusCode.LOGIN_RIGHTS_MISSING.of(PRINCIPALS, String.join(", ", rights)))
+                .map(rights -> StatusCode.LOGIN_RIGHTS_MISSING.of(
+                        "principals", PRINCIPALS, "rights", String.join(", ", rights)))
                 .or(() -> missingPassword(user))
-                .or(() -> doubt(user, ageMs).map(reason -> StatusCode.LOGIN_UNPROVEN.of(PRINCIPALS, reason)))
+                .or(() -> doubt(user, ageMs)
+                        .map(reason -> StatusCode.LOGIN_UNPROVEN.of("principals", PRINCIPALS, "reason", reason)))
                 .map(cause -> new Login(principal, State.UNPROVEN, cause, ageMs))
                 .orElse(new Login(principal, State.PROVEN, null, ageMs));
     }
@@ -177,7 +180,7 @@ public final class LoginReview {
         return source.users() == null
                         && !withPasswords.isEmpty()
                         && withPasswords.stream().noneMatch(offer -> offer.mayAdmit(user))
-                ? Optional.of(StatusCode.LOGIN_WITHOUT_PASSWORD.of(PRINCIPALS))
+                ? Optional.of(StatusCode.LOGIN_WITHOUT_PASSWORD.of("principals", PRINCIPALS))
                 : Optional.empty();
     }
 
@@ -224,7 +227,7 @@ public final class LoginReview {
                 offer -> fitsSource(offer)
                         && (offer.mayAdmit(user)
                                 || (mayBeRenamed() && offer.method().hasBuilder())),
-                StatusCode.LOGIN_IMPOSSIBLE.of(PRINCIPALS));
+                StatusCode.LOGIN_IMPOSSIBLE.of("principals", PRINCIPALS));
     }
 
     private Optional<Notice> scramObstacle(String user) {
@@ -243,10 +246,12 @@ public final class LoginReview {
                         .toList());
         Predicate<LoginOffer> fits =
                 offer -> fitsSource(offer) && mechanisms.contains(offer.method().mechanism());
-        return unless(fits, StatusCode.LOGIN_NOT_OFFERED.of(needed))
+        return unless(fits, StatusCode.LOGIN_NOT_OFFERED.of("methods", needed))
                 .or(() -> unless(
                         fits.and(offer -> offer.mayAdmit(user)),
-                        StatusCode.MISSING_CREDENTIALS.of(PRINCIPALS).with("mechanism", names)))
+                        StatusCode.MISSING_CREDENTIALS
+                                .of("principals", PRINCIPALS)
+                                .with("mechanism", names)))
                 .or(() -> otherCluster(user));
     }
 
@@ -254,7 +259,7 @@ public final class LoginReview {
     private Optional<Notice> otherCluster(String user) {
         return Optional.ofNullable(destination.otherClusters().get(user))
                 .filter(id -> !source.failedOver())
-                .map(id -> StatusCode.CREDENTIALS_OF_OTHER_CLUSTER.of(PRINCIPALS, id));
+                .map(id -> StatusCode.CREDENTIALS_OF_OTHER_CLUSTER.of("principals", PRINCIPALS, "clusterId", id));
     }
 
     private Optional<String> doubt(String user, Long ageMs) {
@@ -310,9 +315,12 @@ public final class LoginReview {
     /** A client keeps its listener on all brokers, so the listener that most of them have is the one that counts. */
     private List<Integer> nodesWithout(Predicate<LoginOffer> suitable) {
         Map<String, Set<Integer>> byListener = new TreeMap<>();
-        destination.offers().stream().filter(suitable).map(LoginOffer::method).forEach(method -> byListener
-                .computeIfAbsent(method.listener(), name -> new HashSet<>())
-                .add(method.node()));
+        destination.offers().stream()
+                .filter(suitable)
+                .map(LoginOffer::method)
+                .forEach(method -> byListener
+                        .computeIfAbsent(method.listener(), name -> new HashSet<>())
+                        .add(method.node()));
         Set<Integer> best = byListener.values().stream()
                 .max(Comparator.comparingInt(Set::size))
                 .orElse(Set.of());
@@ -338,11 +346,12 @@ public final class LoginReview {
         }
         Set<Notice> warnings = new LinkedHashSet<>(source.unread());
         if (source.methods() != null && methods.isEmpty()) {
-            warnings.add(StatusCode.LOGINS_UNKNOWN.of("the source's listeners", "its broker does not show them"));
+            warnings.add(StatusCode.LOGINS_UNKNOWN.of(
+                    "what", "the source's listeners", "reason", "its broker does not show them"));
         }
         if (!destination.silent().isEmpty()) {
             warnings.add(StatusCode.LOGINS_UNKNOWN.of(
-                    "the listeners of node " + ids(destination.silent()), "there is no response"));
+                    "what", "the listeners of node " + ids(destination.silent()), "reason", "there is no response"));
         }
         compareUsers(warnings);
         destination.offers().forEach(offer -> compareSettings(offer.method(), warnings));
@@ -350,7 +359,7 @@ public final class LoginReview {
         Optional.ofNullable(source.denied()).flatMap(this::unmatchedDenies).ifPresent(findings::add);
         compareMethods().ifPresent(findings::add);
         warnings.forEach(notice -> findings.add(FindingKind.LOGINS.of(Severity.WARNING, notice)));
-        return findings;
+        return List.copyOf(findings);
     }
 
     /** The client that such a DENY stops on the source may have another name here, which an ALLOW admits. */
@@ -368,7 +377,7 @@ public final class LoginReview {
         return unmatched.isEmpty()
                 ? Optional.empty()
                 : Optional.of(FindingKind.LOGINS.of(
-                        Severity.ERROR, StatusCode.DENY_WITHOUT_LOGIN.of(LoginReport.names(unmatched))));
+                        Severity.ERROR, StatusCode.DENY_WITHOUT_LOGIN.of("principals", LoginReport.names(unmatched))));
     }
 
     /** A method may be unused, so it is an error only if no client at all could keep its configs. */
@@ -387,8 +396,8 @@ public final class LoginReview {
                 .toList();
         return Stream.concat(absent.stream(), named.stream())
                 .findFirst()
-                .flatMap(first ->
-                        unless(offer -> offer.method().fits(first), StatusCode.LOGIN_NOT_OFFERED.of(texts(absent))))
+                .flatMap(first -> unless(
+                        offer -> offer.method().fits(first), StatusCode.LOGIN_NOT_OFFERED.of("methods", texts(absent))))
                 .map(notice ->
                         FindingKind.LOGINS.of(all && !methods.isEmpty() ? Severity.ERROR : Severity.WARNING, notice));
     }
@@ -406,7 +415,14 @@ public final class LoginReview {
                     .toList();
             if (!onSource.isEmpty() && !onSource.contains(value)) {
                 warnings.add(StatusCode.LOGIN_SETTING_DIFFERS.of(
-                        offered.listener(), key, Printable.of(value), Printable.of(onSource.get(0))));
+                        "listener",
+                        offered.listener(),
+                        "key",
+                        key,
+                        "value",
+                        Printable.of(value),
+                        "sourceValue",
+                        Printable.of(onSource.get(0))));
             }
         }
     }
@@ -419,7 +435,7 @@ public final class LoginReview {
         // The source hides its super users, so a user without ACLs may still be an application.
         add(
                 warnings,
-                StatusCode.MISSING_CREDENTIALS::of,
+                StatusCode.MISSING_CREDENTIALS::about,
                 users.keySet().stream()
                         .filter(user -> !applications.contains("User:" + user) && !stored.contains(user)));
         users.keySet().stream()
@@ -428,13 +444,14 @@ public final class LoginReview {
                 .collect(Collectors.groupingBy(destination.otherClusters()::get, TreeMap::new, Collectors.toList()))
                 .forEach((id, names) -> add(
                         warnings,
-                        principals -> StatusCode.CREDENTIALS_OF_OTHER_CLUSTER.of(principals, id),
+                        principals ->
+                                StatusCode.CREDENTIALS_OF_OTHER_CLUSTER.of("principals", principals, "clusterId", id),
                         names.stream()));
         boolean usesScram = !users.isEmpty() || methods.stream().anyMatch(LoginMethod::isScram);
         if (source.users() != null) {
             add(
                     warnings,
-                    StatusCode.EXTRA_CREDENTIALS::of,
+                    StatusCode.EXTRA_CREDENTIALS::about,
                     stored.stream()
                             .filter(user -> !users.containsKey(user)
                                     && !destination.foreignUsers().contains(user)

@@ -18,7 +18,8 @@ public record DiskHang(int node, String directory, String operation, String file
     public static final int NAMED_MAX = 5;
 
     public Notice notice() {
-        return StatusCode.DISK_HUNG.of(directory, node, operation, file, ageMs / 1000);
+        return StatusCode.DISK_HUNG.of(
+                "directory", directory, "nodeId", node, "operation", operation, "file", file, "seconds", ageMs / 1000);
     }
 
     /** The cause and the remedy. */

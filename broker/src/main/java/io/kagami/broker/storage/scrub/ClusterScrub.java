@@ -73,14 +73,19 @@ public final class ClusterScrub {
         Optional<String> address = cluster.quorum().addressOf(node);
         if (address.isEmpty()) {
             return CompletableFuture.completedFuture(absent(
-                    node, State.UNREACHABLE, StatusCode.SCRUB_UNREACHABLE.of("it is neither a broker nor a voter")));
+                    node,
+                    State.UNREACHABLE,
+                    StatusCode.SCRUB_UNREACHABLE.of("reason", "it is neither a broker nor a voter")));
         }
         ApiMessage request = PrivateMessages.request(api, new ScrubRequest(List.of(node), bytesPerSecond, true));
         return Tasks.orTimeout(controllers.apply(address.get(), request).toCompletableFuture(), timeoutMs)
                 .thenApply(message -> (ScrubResponse) ((PrivateMessage) message).body())
                 .thenApply(response -> response.errorCode() == 0
                         ? response.nodes().get(0)
-                        : absent(node, State.UNREACHABLE, StatusCode.SCRUB_UNREACHABLE.of(response.errorMessage())));
+                        : absent(
+                                node,
+                                State.UNREACHABLE,
+                                StatusCode.SCRUB_UNREACHABLE.of("reason", response.errorMessage())));
     }
 
     /** Describes the nodes that this one can reach: all, or only itself if it is not a broker. */
@@ -119,7 +124,7 @@ public final class ClusterScrub {
     private static Notice unverified(Throwable failure) {
         Throwable cause = Causes.of(failure);
         return StatusCode.SCRUB_UNREACHABLE.of(
-                cause instanceof TimeoutException ? "it does not respond" : Texts.reason(cause));
+                "reason", cause instanceof TimeoutException ? "it does not respond" : Texts.reason(cause));
     }
 
     private static List<NodeFinding> warning(Notice notice) {

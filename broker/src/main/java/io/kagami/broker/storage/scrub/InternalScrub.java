@@ -77,14 +77,14 @@ public final class InternalScrub implements AutoCloseable {
             findings.add(NodeFinding.ofNode(
                     Severity.UNKNOWN,
                     FindingKind.SCRUB,
-                    StatusCode.SCRUB_INCOMPLETE.of(skipped.size(), skipped.get(0))));
+                    StatusCode.SCRUB_INCOMPLETE.of("count", skipped.size(), "reason", skipped.get(0))));
         }
         if (repaired() > repairedBefore) {
             findings.add(NodeFinding.ofNode(
                     Severity.WARNING,
                     FindingKind.DAMAGE,
                     StatusCode.DAMAGE_REPAIRED
-                            .of(repaired() - repairedBefore)
+                            .of("count", repaired() - repairedBefore)
                             .with(Notice.SUBJECTS, damaged.isEmpty() ? null : Texts.some(damaged))));
         }
         return findings;

@@ -47,20 +47,20 @@ public record ScrubStatus(
 
     public List<NodeFinding> findings() {
         List<NodeFinding> findings = new ArrayList<>();
-        unrepairedFiles.forEach(file ->
-                findings.add(NodeFinding.ofNode(Severity.ERROR, FindingKind.DAMAGE, StatusCode.FILE_DAMAGED.of(file))));
+        unrepairedFiles.forEach(file -> findings.add(
+                NodeFinding.ofNode(Severity.ERROR, FindingKind.DAMAGE, StatusCode.FILE_DAMAGED.of("file", file))));
         unrecorded().forEach(each -> findings.add(finding(each)));
         if (lastPass.skippedLogs() > 0) {
             findings.add(NodeFinding.ofNode(
                     Severity.WARNING,
                     FindingKind.SCRUB,
-                    StatusCode.SCRUB_INCOMPLETE.of(lastPass.skippedLogs(), skipReason)));
+                    StatusCode.SCRUB_INCOMPLETE.of("count", lastPass.skippedLogs(), "reason", skipReason)));
         }
         if (overdue()) {
             findings.add(NodeFinding.ofNode(
                     Severity.WARNING,
                     FindingKind.SCRUB,
-                    StatusCode.SCRUB_OVERDUE.of(TimeUnit.MILLISECONDS.toDays(ageMs))));
+                    StatusCode.SCRUB_OVERDUE.of("days", TimeUnit.MILLISECONDS.toDays(ageMs))));
         }
         return findings;
     }
@@ -69,10 +69,17 @@ public record ScrubStatus(
         DamagedRange range = damage.range();
         Notice notice = range.state() == DamagedRange.State.PENDING
                 ? StatusCode.DAMAGE_PENDING
-                        .of(range.startOffset(), range.extent().lastOffset())
+                        .of(
+                                "firstOffset",
+                                range.startOffset(),
+                                "lastOffset",
+                                range.extent().lastOffset())
                         .with("reason", damage.obstacle().isEmpty() ? null : damage.obstacle())
                 : StatusCode.DAMAGE_LOST.of(
-                        range.extent().startOffset(), range.extent().lastOffset());
+                        "firstOffset",
+                        range.extent().startOffset(),
+                        "lastOffset",
+                        range.extent().lastOffset());
         return new NodeFinding(
                 Severity.ERROR,
                 FindingKind.DAMAGE.name(),

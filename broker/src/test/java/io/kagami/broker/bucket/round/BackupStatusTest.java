@@ -65,6 +65,6 @@ class BackupStatusTest {
 
         assertThat(access.probe(2, URL, "shared").toCompletableFuture().join()).isEmpty();
         assertThat(access.probe(2, URL, "other").toCompletableFuture().join())
-                .contains(StatusCode.BACKUP_NOT_SHARED.of(2, URL));
+                .contains(StatusCode.BACKUP_NOT_SHARED.of("coordinator", 2, "url", URL));
     }
 }

@@ -99,7 +99,9 @@ class OperationTableTest {
     void theFirstRequestAndResultAreFinalAndSurviveASnapshot() {
         StoredOperation request = running("a", "t");
         StoredOperation result = ended(
-                "b", List.of(TopicResult.of("t", Errors.REQUEST_TIMED_OUT, StatusCode.NOT_DRAINED.of(30, "lag"))));
+                "b",
+                List.of(TopicResult.of(
+                        "t", Errors.REQUEST_TIMED_OUT, StatusCode.NOT_DRAINED.of("seconds", 30, "reason", "lag"))));
         List.of(request, running("a", "u"), result, running("b", "t"), ended("b", List.of()))
                 .forEach(this::store);
         assertThat(ClusterSnapshot.decode(ClusterSnapshot.encode(state))

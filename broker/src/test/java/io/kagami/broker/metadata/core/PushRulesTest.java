@@ -100,7 +100,9 @@ class PushRulesTest {
                         cluster.partition().electedEpoch(),
                         progress()
                                 .ownedBy(1, PushProgress.NO_OWNER)
-                                .failed(StatusCode.PUSH_FOREIGN_WRITE.of(2).with("producerId", 1))))
+                                .failed(StatusCode.PUSH_FOREIGN_WRITE
+                                        .of("offset", 2)
+                                        .with("producerId", 1))))
                 .isTrue();
         assertThat(cluster.apply(to(Stage.HANDED_OVER, TERM))).isPresent();
     }

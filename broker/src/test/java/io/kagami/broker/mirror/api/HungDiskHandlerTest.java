@@ -79,7 +79,17 @@ class HungDiskHandlerTest {
                             node == 3 ? Severity.WARNING : Severity.ERROR,
                             "HUNG_DISK",
                             StatusCode.DISK_HUNG
-                                    .of("/data", node, "fsync", "/data/t-0", 12)
+                                    .of(
+                                            "directory",
+                                            "/data",
+                                            "nodeId",
+                                            node,
+                                            "operation",
+                                            "fsync",
+                                            "file",
+                                            "/data/t-0",
+                                            "seconds",
+                                            12)
                                     .with("disk", hangs.get(0).text())));
         }
     }

@@ -131,7 +131,7 @@ class MirrorApplicationTest {
             for (boolean dryRun : List.of(true, false)) {
                 assertThat(apply(dryRun, globbed).mirrors().get(0).warnings())
                         .contains(StatusCode.PATTERN_GLOB
-                                .of("topics.include", "orders*", "orders.*")
+                                .of("config", "topics.include", "pattern", "orders*", "regex", "orders.*")
                                 .text())
                         .noneMatch(warning -> warning.contains("payments"));
             }

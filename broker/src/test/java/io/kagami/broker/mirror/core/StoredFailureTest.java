@@ -18,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class StoredFailureTest {
-    private static final Notice CONFLICT = StatusCode.LOCAL_RECORDS.of(2, 3, 5);
+    private static final Notice CONFLICT = StatusCode.LOCAL_RECORDS.of("offsets", 2, "startOffset", 3, "endOffset", 5);
 
     /** The record's value. The writer must get the state that a later leader reads. */
     private static byte[] write(Notice error) {
@@ -75,7 +75,7 @@ class StoredFailureTest {
 
     @Test
     void longValuesAreTruncated() {
-        Notice error = StatusCode.TRUNCATION_FAILED.of("x".repeat(5_000));
+        Notice error = StatusCode.TRUNCATION_FAILED.of("reason", "x".repeat(5_000));
 
         assertThat(read(write(error)).error().values().get("reason")).hasSize(4_000);
     }

@@ -118,7 +118,7 @@ class GroupCommitTest {
         log.runAll();
         log.forces = 0;
         PartitionState failed =
-                new PartitionState(Phase.FAILED, 0, null, -1, StatusCode.UNCLASSIFIED.of("x".repeat(3000)));
+                new PartitionState(Phase.FAILED, 0, null, -1, StatusCode.UNCLASSIFIED.of("text", "x".repeat(3000)));
         for (int i = 0; i < 1000; i++) {
             StoreKey.OfState key = key(i);
             store.commits.submit(writes -> writes.batch().propose(key, failed, 1, 0));

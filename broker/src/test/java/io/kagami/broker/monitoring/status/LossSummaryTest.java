@@ -19,7 +19,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class LossSummaryTest {
-    private static final MirrorHealth DEAD = Described.health(StatusCode.SOURCE_UNREACHABLE.of("T", "refused"));
+    private static final MirrorHealth DEAD =
+            Described.health(StatusCode.SOURCE_UNREACHABLE.of("since", "T", "reason", "refused"));
     private static final FailoverLoss DRAINED = new FailoverLoss(60_000, true, 0, true, 0, 0);
 
     private record Topic(String state, FailoverLoss loss) {}
@@ -70,7 +71,7 @@ class LossSummaryTest {
         assertThat(proven.losses().get(1).headline()).contains("2 s");
         assertThat(proven.verdict().severity()).isEqualTo(Severity.OK);
 
-        Notice forwarded = StatusCode.CUT_FORWARDED.of("t");
+        Notice forwarded = StatusCode.CUT_FORWARDED.of("names", "t");
         MirrorStatus missing = withCut(new CutStatus(-1, false, List.of(forwarded)));
         assertThat(missing.losses().get(1).severity()).isEqualTo(Severity.WARNING);
         assertThat(missing.verdict().severity()).isEqualTo(Severity.WARNING);
@@ -109,7 +110,7 @@ class LossSummaryTest {
 
     @Test
     void writesAfterADrainAndAPartialFailoverAreShown() {
-        Notice written = StatusCode.SOURCE_WRITTEN.of(5, "t (5)");
+        Notice written = StatusCode.SOURCE_WRITTEN.of("records", 5, "topics", "t (5)");
         MirrorStatus status = status(Described.health(DEAD.source(), written), new Topic("STOPPED", DRAINED));
 
         assertThat(status.notes()).containsExactly(written.text(CommandContext.NONE.withMirror("prod")));

@@ -53,8 +53,9 @@ class MirrorStatusTest {
         "FAILED, denied, Needs attention, Sync of configs: denied"
     })
     void aDifferenceIsShownButOnlyAFaultOfASyncNeedsAttention(String state, String error, String verdict, String note) {
-        List<Notice> differences = List.of(StatusCode.UNCLASSIFIED.of("retention.ms"));
-        SyncNotes notes = new SyncNotes(List.of(StatusCode.ACLS_SYNCED.of(1)), differences, List.of());
+        List<Notice> differences = List.of(StatusCode.UNCLASSIFIED.of("text", "retention.ms"));
+        SyncNotes notes =
+                new SyncNotes(List.of(StatusCode.SYNC_NOTE.of("reason", "synced ACLs: 1")), differences, List.of());
         MirrorSync sync = new MirrorSync("configs", state, error, 0, notes.texts(), notes);
         MirrorHealth health = new MirrorHealth(
                 StatusCode.CONNECTED.of(), List.of(), state.equals("CONFIG_HELD") ? differences : List.of());
@@ -96,7 +97,7 @@ class MirrorStatusTest {
 
     @Test
     void aFailedPushIsAnErrorButNoLossOfAFailover() {
-        Notice error = StatusCode.PUSH_FOREIGN_WRITE.of(12).with("producerId", 7);
+        Notice error = StatusCode.PUSH_FOREIGN_WRITE.of("offset", 12).with("producerId", 7);
         MirrorStatus status = MirrorStatus.of(
                 Described.mirror(Described.CONNECTED)
                         .withPushes(List.of(Described.topic("a", "PUSHING:9"), Described.failed("b", error))),
@@ -111,9 +112,9 @@ class MirrorStatusTest {
     @Test
     void onlyFaultsOfForwardingAffectTheVerdict() {
         assertThat(Stream.of(
-                                StatusCode.GROUPS_ON_SOURCE.of("g"),
-                                StatusCode.SOURCE_GROUPS_UNKNOWN.of("timeout"),
-                                StatusCode.FORWARD_UNAVAILABLE.of("behind"))
+                                StatusCode.GROUPS_ON_SOURCE.of("groups", "g"),
+                                StatusCode.SOURCE_GROUPS_UNKNOWN.of("reason", "timeout"),
+                                StatusCode.FORWARD_UNAVAILABLE.of("reason", "behind"))
                         .map(note -> Described.mirror(Described.CONNECTED, Described.topic("a", "MIRRORING:0"))
                                 .withForwards(List.of(Described.forwarded("a", note))))
                         .map(mirror -> MirrorStatus.of(mirror, null).verdict().severity()))

@@ -141,7 +141,7 @@ class StatusPageTest {
     void showsTheBackupOfAClusterWithoutMirrors() {
         mirrors = Map.of();
         assertThat(fresh()).doesNotContain("Backup");
-        Notice old = StatusCode.BACKUP_OLD.of("file:/<a>", 321);
+        Notice old = StatusCode.BACKUP_OLD.of("url", "file:/<a>", "seconds", 321);
         backup = Optional.of(new BackupStatus(
                 321_000,
                 30_000,
@@ -192,14 +192,15 @@ class StatusPageTest {
 
     @Test
     void theRemedyFollowsTheCodeAndNeverTheText() {
-        Notice diverged = StatusCode.LOGS_DIVERGE.of("evidence", 8, 1, 2, 6, "config");
+        Notice diverged = StatusCode.LOGS_DIVERGE.of(
+                "evidence", "evidence", "endOffset", 8, "epoch", 1, "offsets", 2, "startOffset", 6, "config", "config");
         description = CompletableFuture.completedFuture(mirror(
                 Described.CONNECTED,
                 failed("coded", diverged),
                 failed("deleted", StatusCode.TOPIC_DELETED.of()),
-                failed("overlapping", StatusCode.BATCH_OVERLAPS.of(5, 3)),
-                failed("unlocated", StatusCode.DIVERGENCE_NOT_LOCATED.of("timeout")),
-                failed("older", StatusCode.UNCLASSIFIED.of(diverged.text())),
+                failed("overlapping", StatusCode.BATCH_OVERLAPS.of("offset", 5, "baseOffset", 3)),
+                failed("unlocated", StatusCode.DIVERGENCE_NOT_LOCATED.of("reason", "timeout")),
+                failed("older", StatusCode.UNCLASSIFIED.of("text", diverged.text())),
                 failed("newer", new Notice("LATER_CODE", Map.of("offset", "7")))));
         assertThat(fresh())
                 .contains(
@@ -208,7 +209,7 @@ class StatusPageTest {
                         "kagami mirrors recover prod --topics unlocated",
                         "kagami mirrors recover prod --topics older",
                         "kagami mirrors recover prod --topics newer",
-                        "LATER_CODE {offset=7}")
+                        "later code (offset=7)")
                 .doesNotContain("--topics overlapping");
     }
 
@@ -230,7 +231,7 @@ class StatusPageTest {
         ClusterStatus.Node node = new ClusterStatus.Node(1, true, false, "voter", List.of(MARKUP), MARKUP, 0, 0);
         cluster = new ClusterStatus(1, MARKUP, null, List.of(MARKUP), true, List.of(node));
         mirrors = Map.of(MARKUP, new MirrorSpec(MARKUP, MARKUP, Map.of("bootstrap.servers", MARKUP)));
-        Notice markup = StatusCode.UNCLASSIFIED.of(MARKUP);
+        Notice markup = StatusCode.UNCLASSIFIED.of("text", MARKUP);
         description = CompletableFuture.completedFuture(mirror(Described.health(markup), failed(MARKUP, markup)));
         assertThat(body(get().join())).contains("<td>" + ESCAPED + "</td>").doesNotContain("<img", "\"'");
         description = CompletableFuture.failedFuture(new IOException(MARKUP));
@@ -240,7 +241,7 @@ class StatusPageTest {
     @Test
     @Tag("full")
     void theSizeOfThePageIsBounded() {
-        Notice error = StatusCode.UNCLASSIFIED.of("x".repeat(Html.TEXT_MAX + 1));
+        Notice error = StatusCode.UNCLASSIFIED.of("text", "x".repeat(Html.TEXT_MAX + 1));
         description = CompletableFuture.completedFuture(mirror(
                 Described.CONNECTED,
                 IntStream.range(0, StatusHtml.TOPICS_MAX + 7)
@@ -319,7 +320,9 @@ class StatusPageTest {
         description = CompletableFuture.completedFuture(mirror(Described.CONNECTED)
                 .withPushes(List.of(
                         topic(MARKUP, "PUSHING:1234"),
-                        failed("b", StatusCode.PUSH_FOREIGN_WRITE.of(12).with("producerId", 7)))));
+                        failed(
+                                "b",
+                                StatusCode.PUSH_FOREIGN_WRITE.of("offset", 12).with("producerId", 7)))));
 
         assertThat(fresh())
                 .containsSubsequence(
@@ -340,7 +343,7 @@ class StatusPageTest {
                                 List.of(4711L),
                                 List.of(4712L),
                                 List.of(MARKUP),
-                                List.of(StatusCode.GROUPS_ON_SOURCE.of(MARKUP))))));
+                                List.of(StatusCode.GROUPS_ON_SOURCE.of("groups", MARKUP))))));
 
         assertThat(fresh())
                 .containsSubsequence(
@@ -360,7 +363,8 @@ class StatusPageTest {
     @Test
     void aForwardedTopicIsNotCalledMovedWhileAFaultCouldHideAnApplication() {
         description = CompletableFuture.completedFuture(mirror(Described.CONNECTED)
-                .withForwards(List.of(Described.forwarded("a", StatusCode.SOURCE_GROUPS_UNKNOWN.of("timeout")))));
+                .withForwards(
+                        List.of(Described.forwarded("a", StatusCode.SOURCE_GROUPS_UNKNOWN.of("reason", "timeout")))));
 
         assertThat(fresh()).contains("id=\"forwards-prod\"").doesNotContain(">moved<", ">not moved<");
     }
@@ -379,7 +383,7 @@ class StatusPageTest {
                 86_400_000,
                 null,
                 null);
-        Notice gap = StatusCode.KEPT_INCOMPLETE.of("node 2 is down");
+        Notice gap = StatusCode.KEPT_INCOMPLETE.of("reason", "node 2 is down");
         MirrorHealth health = new MirrorHealth(
                 StatusCode.CONNECTED.of(),
                 List.of(),

@@ -94,7 +94,7 @@ class NodeCheckTest {
                 .extracting(MirrorFinding::notice)
                 .endsWith(
                         notice.with(Notice.NODE, 2).with(Notice.SUBJECTS, "selected-99"),
-                        StatusCode.FINDINGS_OMITTED.of(5));
+                        StatusCode.FINDINGS_OMITTED.of("count", 5));
     }
 
     @Test

@@ -298,7 +298,7 @@ class LoginReviewTest {
         grantees = null;
         users = null;
         methods = null;
-        unread = List.of(StatusCode.LOGINS_UNKNOWN.of("the source", "denied"));
+        unread = List.of(StatusCode.LOGINS_UNKNOWN.of("what", "the source", "reason", "denied"));
     }
 
     @Test

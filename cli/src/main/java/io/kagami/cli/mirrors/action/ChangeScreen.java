@@ -21,6 +21,7 @@ import io.kagami.protocol.status.StoredFailover;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -160,13 +161,13 @@ public record ChangeScreen(MirrorResponse response) {
 
     private void addTruncation(Answer answer) {
         List<TopicResult> topics = having(StatusCode.RESTORE_TRUNCATES);
-        List<String> offsets = topics.stream()
+        List<Optional<Long>> offsets = topics.stream()
                 .flatMap(topic -> topic.causes().stream())
                 .filter(cause -> cause.is(StatusCode.RESTORE_TRUNCATES))
-                .map(cause -> cause.values().getOrDefault("offsets", ""))
+                .map(cause -> cause.number("offsets"))
                 .toList();
-        if (!offsets.isEmpty() && offsets.stream().allMatch(number -> number.matches("\\d{1,15}"))) {
-            long total = offsets.stream().mapToLong(Long::parseLong).sum();
+        if (!offsets.isEmpty() && offsets.stream().allMatch(Optional::isPresent)) {
+            long total = offsets.stream().mapToLong(Optional::orElseThrow).sum();
             answer.fact(
                     "Truncation",
                     Numbers.count(total) + (total == 1 ? " offset" : " offsets") + " that the source does not have, in "

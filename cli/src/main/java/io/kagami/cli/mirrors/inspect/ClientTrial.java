@@ -241,14 +241,17 @@ final class ClientTrial {
             return compare(ClientRights.read(wire, target.topics(), "", groups, config.transactionalId()));
         } catch (Refused e) {
             return new Verdict(
-                    State.UNPROVEN, List.of(finding(Severity.ERROR, StatusCode.CLIENT_NOT_COMPARED, e.getMessage())));
+                    State.UNPROVEN,
+                    List.of(FindingKind.LOGINS.of(
+                            Severity.ERROR,
+                            StatusCode.CLIENT_NOT_COMPARED.of("file", Printable.of(file), "reason", e.getMessage()))));
         }
     }
 
     /** A file that the source refuses too says nothing about the application. */
     private Verdict failed(Failure failure, String listener, String nodes) {
         Notice notice = StatusCode.CLIENT_LOGIN_FAILED
-                .of(Printable.of(file), failure.reason())
+                .of("file", Printable.of(file), "reason", failure.reason())
                 .with("listener", listener)
                 .with("nodes", nodes);
         MirrorFinding error = FindingKind.LOGINS.of(Severity.ERROR, notice);
@@ -266,11 +269,14 @@ final class ClientTrial {
         boolean lockedOut = lacks && (!target.report().sourceAllowsAll() || onDestination.hasNoTopic());
         List<MirrorFinding> findings = new ArrayList<>();
         onSource.beyond(onDestination, ClientRights.ALL)
-                .ifPresent(rights -> findings.add(finding(
-                        lockedOut ? Severity.ERROR : Severity.WARNING, StatusCode.CLIENT_RIGHTS_MISSING, rights)));
+                .ifPresent(rights -> findings.add(FindingKind.LOGINS.of(
+                        lockedOut ? Severity.ERROR : Severity.WARNING,
+                        StatusCode.CLIENT_RIGHTS_MISSING.of("file", Printable.of(file), "rights", rights))));
         onDestination
                 .beyond(onSource, ClientRights.ALL)
-                .ifPresent(rights -> findings.add(finding(Severity.WARNING, StatusCode.CLIENT_RIGHTS_EXTRA, rights)));
+                .ifPresent(rights -> findings.add(FindingKind.LOGINS.of(
+                        Severity.WARNING,
+                        StatusCode.CLIENT_RIGHTS_EXTRA.of("file", Printable.of(file), "rights", rights))));
         return new Verdict(lockedOut ? State.LOCKED_OUT : lacks ? State.UNPROVEN : State.PROVEN, findings);
     }
 
@@ -281,11 +287,14 @@ final class ClientTrial {
             findings.add(notCompared());
         }
         if (onDestination.hasNoTopic()) {
-            findings.add(FindingKind.LOGINS.of(Severity.ERROR, StatusCode.LOGIN_WITHOUT_RIGHTS.of(Printable.of(file))));
+            findings.add(FindingKind.LOGINS.of(
+                    Severity.ERROR, StatusCode.LOGIN_WITHOUT_RIGHTS.of("principals", Printable.of(file))));
         }
         ClientRights.needed(config.group(), config.transactionalId())
                 .beyond(onDestination, ClientRights.ESSENTIAL)
-                .ifPresent(rights -> findings.add(finding(Severity.ERROR, StatusCode.CLIENT_RIGHTS_DENIED, rights)));
+                .ifPresent(rights -> findings.add(FindingKind.LOGINS.of(
+                        Severity.ERROR,
+                        StatusCode.CLIENT_RIGHTS_DENIED.of("file", Printable.of(file), "rights", rights))));
         String principal = principal();
         boolean proven = findings.stream().allMatch(finding -> finding.severity() == Severity.WARNING)
                 && (target.failedOver()
@@ -303,17 +312,23 @@ final class ClientTrial {
 
     private MirrorFinding notCompared() {
         if (isNewLogin()) {
-            return finding(
+            return FindingKind.LOGINS.of(
                     Severity.WARNING,
-                    StatusCode.CLIENT_NOT_COMPARED,
-                    "acls.principal.map names this login, and it does not work on the source");
+                    StatusCode.CLIENT_NOT_COMPARED.of(
+                            "file",
+                            Printable.of(file),
+                            "reason",
+                            "acls.principal.map names this login, and it does not work on the source"));
         }
-        return finding(
+        return FindingKind.LOGINS.of(
                 sourceFailure.refused() ? Severity.ERROR : Severity.WARNING,
-                StatusCode.CLIENT_NOT_COMPARED,
-                (sourceFailure.refused() ? "the source refuses it (" : "the source cannot be read (")
-                        + sourceFailure.reason()
-                        + "). If the application uses another listener there, pass --source-server");
+                StatusCode.CLIENT_NOT_COMPARED.of(
+                        "file",
+                        Printable.of(file),
+                        "reason",
+                        (sourceFailure.refused() ? "the source refuses it (" : "the source cannot be read (")
+                                + sourceFailure.reason()
+                                + "). If the application uses another listener there, pass --source-server"));
     }
 
     private Verdict combine(Map<String, Verdict> byListener) {
@@ -329,12 +344,11 @@ final class ClientTrial {
                 .filter(listener -> byListener.get(listener).state() == State.PROVEN)
                 .toList();
         if (states.size() > 1 && !working.isEmpty()) {
-            findings.add(finding(Severity.ERROR, StatusCode.CLIENT_LISTENER_UNKNOWN, String.join(", ", working)));
+            findings.add(FindingKind.LOGINS.of(
+                    Severity.ERROR,
+                    StatusCode.CLIENT_LISTENER_UNKNOWN.of(
+                            "file", Printable.of(file), "listeners", String.join(", ", working))));
         }
         return new Verdict(states.size() == 1 ? states.get(0) : State.UNPROVEN, List.copyOf(findings));
-    }
-
-    private MirrorFinding finding(Severity severity, StatusCode code, String detail) {
-        return FindingKind.LOGINS.of(severity, code.of(Printable.of(file), detail));
     }
 }

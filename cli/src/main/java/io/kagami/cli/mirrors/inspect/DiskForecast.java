@@ -11,6 +11,7 @@ import io.kagami.protocol.client.blocking.Refused;
 import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.StatusCode;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.LongSummaryStatistics;
@@ -74,10 +75,13 @@ public record DiskForecast(
                         byDisk.values().stream().mapToLong(Long::longValue).sum());
             }
         } catch (Refused e) {
-            findings.add(FindingKind.DISK.of(Severity.UNKNOWN, StatusCode.FREE_SPACE_UNKNOWN.of(e.getMessage())));
+            findings.add(FindingKind.DISK.of(
+                    Severity.UNKNOWN,
+                    StatusCode.NOT_CHECKED.of(
+                            "reason", "the destination's free disk space is unknown: " + e.getMessage())));
             return Map.of();
         }
-        return free;
+        return Collections.unmodifiableMap(free);
     }
 
     long bytesPerBroker() {
@@ -99,8 +103,8 @@ public record DiskForecast(
         String estimate = (upperBound ? "up to " : "about ") + Numbers.bytes(perBroker(requiredBytes));
         return freeBytes.entrySet().stream()
                 .filter(broker -> broker.getValue() < perBroker(requiredBytes))
-                .map(broker ->
-                        StatusCode.DISK_TOO_SMALL.of(broker.getKey(), Numbers.bytes(broker.getValue()), estimate))
+                .map(broker -> StatusCode.DISK_TOO_SMALL.of(
+                        "broker", broker.getKey(), "free", Numbers.bytes(broker.getValue()), "estimate", estimate))
                 .map(notice -> FindingKind.DISK.of(upperBound ? Severity.WARNING : Severity.ERROR, notice))
                 .toList();
     }

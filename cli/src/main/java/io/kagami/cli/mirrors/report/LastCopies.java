@@ -13,8 +13,7 @@ import java.util.stream.Stream;
 /** The findings about records that only one cluster has. A full screen must still show their topics and their remedy. */
 record LastCopies(MirrorDescription mirror, List<TopicSummary> topics) {
     long tailRecords() {
-        return tails().mapToLong(note -> Long.parseLong(note.values().get("records")))
-                .sum();
+        return tails().mapToLong(note -> note.number("records").orElseThrow()).sum();
     }
 
     private Stream<Notice> tails() {

@@ -115,7 +115,7 @@ public final class RecoverAction extends TopicsAction {
     private static long total(List<Notice> causes, StatusCode code, String value) {
         return causes.stream()
                 .filter(cause -> cause.is(code))
-                .mapToLong(cause -> Long.parseLong(cause.values().get(value)))
+                .mapToLong(cause -> cause.number(value).orElseThrow())
                 .sum();
     }
 

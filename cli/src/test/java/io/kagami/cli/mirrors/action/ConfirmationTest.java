@@ -155,7 +155,8 @@ class ConfirmationTest {
                 new MirrorResponse(
                         (short) 0,
                         null,
-                        List.of(TopicResult.of("t", Errors.NONE, StatusCode.RECOPY_TRUNCATES.of(958, 937))),
+                        List.of(TopicResult.of(
+                                "t", Errors.NONE, StatusCode.RECOPY_TRUNCATES.of("offsets", 958, "missing", 937))),
                         List.of()));
         assertThat(run("recover m --topics t --recopy", "n")).isOne();
         assertThat(run("recover m --topics t --recopy --dry-run", "y")).isZero();

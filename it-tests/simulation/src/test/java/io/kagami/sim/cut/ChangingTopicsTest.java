@@ -420,7 +420,7 @@ class ChangingTopicsTest {
             source.delete("t-credits");
             world.run(12_000);
             assertRecent();
-            assertThat(check()).contains(StatusCode.CUT_LOSES.of(0, 10, 10));
+            assertThat(check()).contains(StatusCode.CUT_LOSES.of("plainRecords", 0, "commits", 10, "lostCommits", 10));
         });
     }
 

@@ -280,7 +280,8 @@ class ForwardTest {
             world.forward();
             world.source.create("t2", 1);
             world.mirror.awaitEqual();
-            assertThat(world.operator.describe().health().notes()).contains(StatusCode.LATER_TOPICS_READ_ONLY.of("t2"));
+            assertThat(world.operator.describe().health().notes())
+                    .contains(StatusCode.LATER_TOPICS_READ_ONLY.of("topics", "t2"));
             world.mirror.run(2_000);
             ok(world.operator.forward("t2"));
             assertThat(codes(world.operator.describe().health().notes()))
@@ -496,8 +497,9 @@ class ForwardTest {
 
     private static void assertRefused(ForwardWorld world, Errors error, Runnable write) {
         long end = world.log(0).end;
-        assertThatThrownBy(write::run).isInstanceOfSatisfying(RequestFailed.class, e -> assertThat(e.error())
-                .isEqualTo(error));
+        assertThatThrownBy(write::run)
+                .isInstanceOfSatisfying(
+                        RequestFailed.class, e -> assertThat(e.error()).isEqualTo(error));
         assertThat(world.log(0).end).isEqualTo(end);
     }
 }

@@ -125,12 +125,16 @@ class AclSyncTest {
     private Set<Acl> aclsWhenStarted(String... topics) {
         CompletableFuture<Set<Acl>> acls = new CompletableFuture<>();
         Node node = world.world.node(1);
-        node.process().spawn("watch", () -> node.cluster().listen((before, after) -> {
-            TopicImage topic = after.topics().get(topics[0]);
-            if (topic != null && topic.desired() == Desired.MIRRORING) {
-                acls.complete(Set.copyOf(after.security().acls().stream().toList()));
-            }
-        }));
+        node.process()
+                .spawn(
+                        "watch",
+                        () -> node.cluster().listen((before, after) -> {
+                            TopicImage topic = after.topics().get(topics[0]);
+                            if (topic != null && topic.desired() == Desired.MIRRORING) {
+                                acls.complete(Set.copyOf(
+                                        after.security().acls().stream().toList()));
+                            }
+                        }));
         world.operator.start(String.join(",", topics));
         world.await("the start", acls::isDone);
         return acls.join();
@@ -344,7 +348,7 @@ class AclSyncTest {
             Acl range = acl("t0", "eve", "10.0.0.0/8", AclOperation.READ, ALLOW);
             start(range);
             assertThat(synced()).isEqualTo(applies ? Set.of(range) : Set.of());
-            assertThat(report().details().warnings().contains(StatusCode.CIDR_ALLOWS.of(range)))
+            assertThat(report().details().warnings().contains(StatusCode.CIDR_ALLOWS.of("acls", range)))
                     .isEqualTo(!applies);
         });
     }
@@ -417,7 +421,7 @@ class AclSyncTest {
             start(READER, FENCE, acl("t1", "a", "*", AclOperation.UNKNOWN, ALLOW));
             assertThat(synced()).containsExactly(READER);
             assertThat(report().details().differences())
-                    .contains(StatusCode.UNKNOWN_ACLS.of(1), StatusCode.MISSING_DENIES.of(FENCE));
+                    .contains(StatusCode.UNKNOWN_ACLS.of("count", 1), StatusCode.MISSING_DENIES.of("acls", FENCE));
         });
     }
 

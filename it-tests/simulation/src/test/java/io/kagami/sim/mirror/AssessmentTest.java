@@ -143,7 +143,8 @@ class AssessmentTest {
             world.awaitPhase("t1", Phase.PAUSED);
             assertThat(world.state("t1", 0).unsettled()).isTrue();
 
-            assertThat(ok(world.operator.stop("all")).notices()).contains(StatusCode.STOP_INCLUDES_UNALIGNED.of("t1"));
+            assertThat(ok(world.operator.stop("all")).notices())
+                    .contains(StatusCode.STOP_INCLUDES_UNALIGNED.of("names", "t1"));
             assertThat(world.operator.receipts()).hasSize(2).allMatch(receipt -> receipt.cut() != null);
         });
     }
@@ -221,7 +222,8 @@ class AssessmentTest {
                 world.await("the receipt", () -> world.auditor.stores().hasReceipt(world.topic("t0")));
             } else {
                 assertThat(ok(world.operator.stop("all")).notices())
-                        .contains(StatusCode.CUT_LOSES.of(20, 1, withOffsets ? 0 : 1));
+                        .contains(StatusCode.CUT_LOSES.of(
+                                "plainRecords", 20, "commits", 1, "lostCommits", withOffsets ? 0 : 1));
             }
 
             Receipt.PartitionReceipt row =

@@ -214,7 +214,7 @@ class CompactionGapTest extends PartitionScenarios {
             ok(world.operator.resume("t0"));
             assertThat(world.operator.start("t0", Permit.RECOPY).topics())
                     .flatExtracting(TopicResult::causes)
-                    .containsExactly(StatusCode.ALREADY_MIRRORED.of("m", "t0"));
+                    .containsExactly(StatusCode.ALREADY_MIRRORED.of("mirror", "m", "topic", "t0"));
             assertGaps(0);
             ok(world.operator.stop("t0", Permit.FORCE));
             ok(world.operator.start("t0", Permit.RECOPY));

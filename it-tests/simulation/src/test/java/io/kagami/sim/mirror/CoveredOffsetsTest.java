@@ -96,7 +96,7 @@ class CoveredOffsetsTest {
 
     private void assertNamed(Receipt receipt, StatusCode code, String names) {
         assertThat(receipt.maySkip()).containsExactly(code.name());
-        assertThat(receipt.differences()).contains(code.of(names).text());
+        assertThat(receipt.differences()).contains(code.about(names).text());
     }
 
     @ParameterizedTest
@@ -249,7 +249,7 @@ class CoveredOffsetsTest {
             Receipt receipt = failOver("all");
             assertThat(receipt.groups()).extracting(GroupReceipt::offset).containsExactly(25L, 5L, 15L, 7L, 2L);
             assertThat(receipt.differences())
-                    .contains(StatusCode.GROUPS_NOT_COVERED.of("new").text());
+                    .contains(StatusCode.GROUPS_NOT_COVERED.of("groups", "new").text());
             assertThat(receipt.maySkip()).containsExactly("GROUPS_SKIPPED", "GROUPS_AHEAD", "GROUPS_NOT_COVERED");
         });
     }

@@ -94,11 +94,15 @@ class CutEntriesTest {
             world.run(2_000);
             ok(world.operator.restore("state"));
             world.run(15_000);
-            assertNotReady("all", StatusCode.CUT_ABSENT, StatusCode.CUT_WAITS_FOR_TRANSACTIONS.of("counts-0, state-0"));
+            assertNotReady(
+                    "all",
+                    StatusCode.CUT_ABSENT,
+                    StatusCode.CUT_WAITS_FOR_TRANSACTIONS.of("partitions", "counts-0, state-0"));
 
             world.source.log("counts", 0).endTransaction(HANGING, false);
             world.run(10_000);
-            assertNotReady("all", StatusCode.CUT_ABSENT, StatusCode.CUT_WAITS_FOR_TRANSACTIONS.of("state-0"));
+            assertNotReady(
+                    "all", StatusCode.CUT_ABSENT, StatusCode.CUT_WAITS_FOR_TRANSACTIONS.of("partitions", "state-0"));
 
             world.source.log("state", 0).endTransaction(HANGING, false);
             assertAllReachTheCut();
@@ -116,7 +120,7 @@ class CutEntriesTest {
     void aHangingTransactionInALaterTopicFailsTheCheckButHoldsNoCut() {
         simulate(3, "counts,plain", () -> {
             addStateWithHangingTransaction();
-            Notice cause = StatusCode.CUT_WAITS_FOR_TRANSACTIONS.of("state-0");
+            Notice cause = StatusCode.CUT_WAITS_FOR_TRANSACTIONS.of("partitions", "state-0");
             assertNotReady("all", StatusCode.CUT_INCOMPLETE, cause);
             assertNotReady("counts", StatusCode.CUT_INCOMPLETE, cause);
             assertThat(errors("plain")).isEmpty();
@@ -142,7 +146,9 @@ class CutEntriesTest {
             ok(world.operator.start("state"));
             world.run(15_000);
             assertNotReady(
-                    "all", StatusCode.CUT_INCOMPLETE, StatusCode.CUT_WAITS_FOR_TRANSACTIONS.of(Transactions.OFFSETS));
+                    "all",
+                    StatusCode.CUT_INCOMPLETE,
+                    StatusCode.CUT_WAITS_FOR_TRANSACTIONS.of("partitions", Transactions.OFFSETS));
             job.end(true);
             assertAllReachTheCut();
         });
@@ -156,7 +162,8 @@ class CutEntriesTest {
             world.run(15_000);
             assertThat(errors("counts")).isEmpty();
             commit("state");
-            assertNotReady("counts", StatusCode.CUT_INCOMPLETE, StatusCode.CUT_WAITS_FOR_RECORDS.of("state-0"));
+            assertNotReady(
+                    "counts", StatusCode.CUT_INCOMPLETE, StatusCode.CUT_WAITS_FOR_RECORDS.of("partitions", "state-0"));
         });
     }
 

@@ -41,7 +41,8 @@ class DrainWatchTest {
                 .isEqualTo(
                         records == 0
                                 ? List.of()
-                                : List.of(StatusCode.SOURCE_WRITTEN.of(records, "t0 (" + records + ")")));
+                                : List.of(StatusCode.SOURCE_WRITTEN.of(
+                                        "records", records, "topics", "t0 (" + records + ")")));
         assertThat(world.world.nodes().stream()
                         .filter(node -> node.running())
                         .mapToDouble(DrainWatchTest::gauge)
@@ -69,7 +70,7 @@ class DrainWatchTest {
             world.run(ROUND_MS);
             assertThat(gauge(world.world.node(1))).isZero();
             assertThat(world.operator.describe().health().notes())
-                    .containsExactly(StatusCode.SOURCE_TAIL.of(records, "t0 (" + records + ")"));
+                    .containsExactly(StatusCode.SOURCE_TAIL.of("records", records, "topics", "t0 (" + records + ")"));
 
             ok(world.operator.alter("topics.exclude", "t0"));
             assertWritten(world, 0);

@@ -104,8 +104,10 @@ class GroupOffsetsTest {
         simulate(() -> {
             source.committed.remove("billing");
             assertThat(stop("t0", Permit.DRAIN))
-                    .contains(StatusCode.GROUPS_GONE.of("billing (t0-0 at 5)").text());
-            assertThat(differences()).containsExactly(StatusCode.GROUPS_GONE.of("billing (t1-0 at 5)"));
+                    .contains(StatusCode.GROUPS_GONE
+                            .of("groups", "billing (t0-0 at 5)")
+                            .text());
+            assertThat(differences()).containsExactly(StatusCode.GROUPS_GONE.of("groups", "billing (t1-0 at 5)"));
             commitOnSource("billing", "t1", 2);
             world.run(ROUND_MS);
             assertThat(offset("billing", "t1")).isEqualTo(2);
@@ -146,7 +148,7 @@ class GroupOffsetsTest {
             commitOnSource("replay", "t0", 1);
             assertThat(stop("t0", Permit.DRAIN))
                     .contains(StatusCode.GROUPS_AHEAD
-                            .of("billing (t0-0 at 25, source 5)")
+                            .of("groups", "billing (t0-0 at 25, source 5)")
                             .text())
                     .doesNotContain("replay");
             assertThat(offset("replay", "t0")).isEqualTo(1);
@@ -275,13 +277,14 @@ class GroupOffsetsTest {
             world.crash(false);
             world.run(ROUND_MS);
             assertThatThrownBy(() -> world.applications.committed("billing", "t0", 0))
-                    .isInstanceOfSatisfying(RequestFailed.class, failed -> assertThat(failed.error())
-                            .isEqualTo(Errors.COORDINATOR_NOT_AVAILABLE));
+                    .isInstanceOfSatisfying(
+                            RequestFailed.class,
+                            failed -> assertThat(failed.error()).isEqualTo(Errors.COORDINATOR_NOT_AVAILABLE));
             assertThat(refusedDrain()).contains("billing cannot be read on the destination");
             assertThat(stop("t0"))
                     .contains(
-                            StatusCode.OFFSETS_NOT_CLAMPED.of("").text(),
-                            StatusCode.OFFSETS_UNKNOWN.of("").text());
+                            StatusCode.OFFSETS_NOT_CLAMPED.of("reason", "").text(),
+                            StatusCode.OFFSETS_UNKNOWN.of("reason", "").text());
             world.world.node(1).data().repair();
             assertThat(world.applications.committed("billing", "t0", 0)).isEqualTo(5);
         });
@@ -317,10 +320,10 @@ class GroupOffsetsTest {
                             .and(notice(StatusCode.MISSING_ACL, "names", "secret")));
             assertThat(refusedDrain())
                     .contains(StatusCode.MISSING_ACL
-                            .of("DESCRIBE", "group", "secret")
+                            .of("operation", "DESCRIBE", "resourceType", "group", "names", "secret")
                             .text());
             assertThat(stop("t1", Permit.DRAIN))
-                    .contains(StatusCode.GROUPS_DENIED.of("secret").text());
+                    .contains(StatusCode.GROUPS_DENIED.of("groups", "secret").text());
             source.denied.clear();
             assertThat(stop("t0", Permit.DRAIN)).doesNotContain("secret");
             assertThat(world.operator.describe().health()).matches(MirrorHealth::isHealthy);
@@ -334,7 +337,7 @@ class GroupOffsetsTest {
             restartWith("groups.include", "billing,secret,absent");
             assertThat(refusedDrain())
                     .contains(StatusCode.MISSING_ACL
-                            .of("DESCRIBE", "group", "secret")
+                            .of("operation", "DESCRIBE", "resourceType", "group", "names", "secret")
                             .text())
                     .doesNotContain("absent");
             restartWith("groups.exclude", "secret");

@@ -673,7 +673,7 @@ class HeldRecordsTest extends PartitionScenarios {
         simulate(nodes, Map.of(), () -> {
             change(Map.of(key, value));
             source.trim(sourceStart);
-            Notice count = StatusCode.ACCEPT_REMOVES.of(removed);
+            Notice count = StatusCode.ACCEPT_REMOVES.of("records", removed);
             assertThat(causes(world.operator.recover("t0", Permit.ACCEPT_CONFIG, Permit.DRY_RUN)))
                     .map(cause -> cause.with("keptId", null))
                     .containsExactly(count);

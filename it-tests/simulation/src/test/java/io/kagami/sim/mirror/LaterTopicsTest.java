@@ -221,7 +221,7 @@ class LaterTopicsTest {
             create("c1");
             world.source.stopAll();
             world.crash(true);
-            var omitted = StatusCode.SOURCE_TOPIC_NOT_MIRRORED.of("c1", "it was not started");
+            var omitted = StatusCode.SOURCE_TOPIC_NOT_MIRRORED.of("name", "c1", "reason", "it was not started");
 
             for (MirrorResponse response :
                     List.of(world.operator.stop("all", Permit.DRY_RUN), world.operator.stop("all"))) {

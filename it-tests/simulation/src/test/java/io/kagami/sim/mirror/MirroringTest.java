@@ -156,7 +156,8 @@ class MirroringTest {
             world.source.produce(log);
             awaitPermanentFailure(world);
             assertThat(world.state("t0", 0).error())
-                    .isEqualTo(StatusCode.WRONG_CLUSTER.of("another-cluster", Source.CLUSTER_ID));
+                    .isEqualTo(
+                            StatusCode.WRONG_CLUSTER.of("clusterId", "another-cluster", "pinnedId", Source.CLUSTER_ID));
             assertThat(world.log("t0", 0).end()).isEqualTo(end);
         });
     }

@@ -295,7 +295,7 @@ class OffsetGapTest {
             ok(world.operator.stopWithGap("t1", 5L));
 
             assertThat(Stops.receipt(world, "t1").differences())
-                    .contains(StatusCode.OFFSET_GAP_EXCEEDED.of(0).text());
+                    .contains(StatusCode.OFFSET_GAP_EXCEEDED.of("names", 0).text());
         });
     }
 

@@ -144,8 +144,10 @@ class ReadinessTest {
                     bystander(world).process().pause();
                     world.run(4_000);
 
-                    world.operator.via(coordinator, () -> assertThat(checked(world, Severity.ERROR))
-                            .anyMatch(notice(StatusCode.REPLICAS_UNAVAILABLE)));
+                    world.operator.via(
+                            coordinator,
+                            () -> assertThat(checked(world, Severity.ERROR))
+                                    .anyMatch(notice(StatusCode.REPLICAS_UNAVAILABLE)));
                 });
     }
 
@@ -282,7 +284,7 @@ class ReadinessTest {
                 .shares
                 .state("workers", "t0", 0)
                 .acknowledge(Map.of(0L, ShareState.Delivery.AVAILABLE, 1L, ShareState.Delivery.ACKNOWLEDGED), 0);
-        return List.of(StatusCode.SHARE_REPEATS.of(1, "workers"));
+        return List.of(StatusCode.SHARE_REPEATS.of("records", 1, "groups", "workers"));
     }
 
     private static List<Notice> groupWarnings(MirrorWorld world) {
@@ -299,7 +301,7 @@ class ReadinessTest {
             world.source.groups.streamsGroups.add("counts");
             world.source.groups.configs.put("workers", Map.of("errors.deadletterqueue.topic.name", "failed"));
             Notice repeats = addShareGroup(world).get(0);
-            Notice deadLetters = StatusCode.DEAD_LETTER_QUEUES.of("workers");
+            Notice deadLetters = StatusCode.DEAD_LETTER_QUEUES.of("groups", "workers");
             mirror(world, "t0", "t1");
 
             assertThat(planWarnings(world)).contains(deadLetters);
@@ -320,7 +322,8 @@ class ReadinessTest {
     void aNewCoordinatorWithoutASourceNamesThoseGroupsAndTheStoredOffsetAge() {
         simulate(1, 3, Map.of("mirror.state.topic.num.partitions", "1"), world -> {
             world.source.versionsMax.put(ApiKeys.CONSUMER_GROUP_HEARTBEAT, 1);
-            List<Notice> groups = List.of(addShareGroup(world).get(0), StatusCode.DEAD_LETTER_QUEUES.of("workers"));
+            List<Notice> groups =
+                    List.of(addShareGroup(world).get(0), StatusCode.DEAD_LETTER_QUEUES.of("groups", "workers"));
             world.source.groups.configs.put("workers", Map.of("errors.deadletterqueue.topic.name", "failed"));
             mirror(world, "t0");
             world.source.stopAll();
@@ -464,7 +467,8 @@ class ReadinessTest {
             }
 
             world.operator.via(
-                    coordinator, () -> assertThat(world.operator.describe().topics())
+                    coordinator,
+                    () -> assertThat(world.operator.describe().topics())
                             .flatMap(MirrorMessages.MirrorTopicDescription::partitions)
                             .filteredOn(partition -> partition.lag() == 0)
                             .isNotEmpty()
@@ -484,8 +488,10 @@ class ReadinessTest {
                     () -> world.topic("__mirror_state").partition(0).leader() != deposed.id());
             world.operator.via(world.leader("__mirror_state", 0), () -> ok(world.operator.pause("t0")));
 
-            world.operator.via(deposed, () -> assertThat(Operator.errorOf(world.operator.resume("t0")))
-                    .isNotZero());
+            world.operator.via(
+                    deposed,
+                    () -> assertThat(Operator.errorOf(world.operator.resume("t0")))
+                            .isNotZero());
         });
     }
 }

@@ -70,7 +70,7 @@ class ReconfigurationTest extends PartitionScenarios {
             assertThat(world.states("t0")).allMatch(state -> state.phase() == Phase.MIRRORING);
             assertThat(List.of(0, 1))
                     .noneMatch(partition -> world.writable("t0", partition) || world.writable("t1", partition));
-            assertThat(health().notes()).anyMatch(notice(StatusCode.TOPICS_EXCLUDED, "topics", "t1 (t1)"));
+            assertThat(health().notes()).anyMatch(notice(StatusCode.MIRROR_NOTE, "reason", "t1 (t1)"));
             assertThat(message(world.operator.resume("t1"))).contains("topics.exclude");
 
             world.source.startAll();

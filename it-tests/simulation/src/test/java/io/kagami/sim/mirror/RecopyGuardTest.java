@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RecopyGuardTest {
     private static void assertGuarded(MirrorWorld world) {
         assertThat(Stops.result(world.operator.stop("t1"), "t1").causes())
-                .containsExactly(StatusCode.STOP_OF_RECOPY.of("m"));
+                .containsExactly(StatusCode.STOP_OF_RECOPY.of("mirror", "m"));
     }
 
     @Test
@@ -66,13 +66,15 @@ class RecopyGuardTest {
             IntStream.range(0, 10).forEach(batch -> log.appendBatch(1, 10));
             world.startMirror();
             world.awaitEqual();
-            assertThat(recopyPreview(world)).containsExactly(StatusCode.RECOPY_TRUNCATES.of(10, 0));
+            assertThat(recopyPreview(world))
+                    .containsExactly(StatusCode.RECOPY_TRUNCATES.of("offsets", 10, "missing", 0));
 
             world.source.configs.put("t1", Map.of("retention.ms", "1000"));
             world.run(10_000);
             log.trim(7);
             world.run(5_000);
-            assertThat(recopyPreview(world)).containsExactly(StatusCode.RECOPY_TRUNCATES.of(10, 7));
+            assertThat(recopyPreview(world))
+                    .containsExactly(StatusCode.RECOPY_TRUNCATES.of("offsets", 10, "missing", 7));
             assertThat(world.topic("t1").permits()).isEmpty();
             assertThat(world.log("t1", 0).start()).isZero();
 
@@ -124,7 +126,7 @@ class RecopyGuardTest {
             });
         }
 
-        assertThat(causes).contains(StatusCode.RECOPY_BEGAN.of("t1"));
+        assertThat(causes).contains(StatusCode.RECOPY_BEGAN.of("topics", "t1"));
     }
 
     @Test

@@ -425,7 +425,7 @@ class RestoreTest {
             MirrorResponse response = ok(world.operator.restore("all"));
 
             assertThat(response.topics()).extracting(result -> result.topic()).containsExactly("t1");
-            assertThat(response.notices()).containsExactly(StatusCode.RESTORE_LEAVES_OUT.of("t0"));
+            assertThat(response.notices()).containsExactly(StatusCode.RESTORE_LEAVES_OUT.of("topics", "t0"));
             assertThat(world.writable("t0", 1)).isTrue();
             assertThat(codes(ok(world.operator.restore("t0")))).contains(StatusCode.RESTORE_TRUNCATES);
         });
@@ -457,7 +457,8 @@ class RestoreTest {
                         assertThat(ok(response).topics())
                                 .extracting(result -> result.topic())
                                 .containsExactlyInAnyOrder("t-idle", "t-drilled");
-                        assertThat(response.notices()).containsExactly(StatusCode.RESTORE_LEAVES_OUT.of("t.moved, t0"));
+                        assertThat(response.notices())
+                                .containsExactly(StatusCode.RESTORE_LEAVES_OUT.of("topics", "t.moved, t0"));
                     });
             assertThat(ok(world.operator.restore("all")).topics()).isEmpty();
             assertThat(world.writable("t0", 0)).isTrue();

@@ -208,7 +208,8 @@ class RetentionSyncTest extends PartitionScenarios {
         simulate(() -> {
             world.source.defaults.put("min.insync.replicas", "2");
             begin(5);
-            Notice excluded = StatusCode.CONFIG_EXCLUDED.of("min.insync.replicas", 2, 1);
+            Notice excluded =
+                    StatusCode.CONFIG_EXCLUDED.of("config", "min.insync.replicas", "source", 2, "destination", 1);
             assertThat(sync().details())
                     .isEqualTo(new SyncNotes(List.of(), List.of(excluded.with("topics", "t0")), List.of()));
             assertThat(world.operator.check("t0").findings())

@@ -233,8 +233,10 @@ class SchemaRegistryTest {
             failOver();
             MirrorTopicsRequest preview = new MirrorTopicsRequest(
                     MirrorWorld.MIRROR, List.of("payments"), List.of(), List.of("append", "dry-run"));
-            world.await("the warning", () -> codes(world.operator.command(PrivateApi.SALVAGE_MIRROR_TOPICS, preview))
-                    .contains(StatusCode.REGISTRY_TAIL));
+            world.await(
+                    "the warning",
+                    () -> codes(world.operator.command(PrivateApi.SALVAGE_MIRROR_TOPICS, preview))
+                            .contains(StatusCode.REGISTRY_TAIL));
             assertThat(world.operator
                             .cli(
                                     "mirrors",
@@ -263,8 +265,9 @@ class SchemaRegistryTest {
 
             CliResult all = world.operator.cli("mirrors", "salvage", MirrorWorld.MIRROR, "--topics", "all", "--append");
             assertThat(all.exitCode()).isEqualTo(1);
-            assertThat(append().topics()).hasSize(2).allMatch(topic -> topic.causes()
-                    .contains(StatusCode.REGISTRY_TAIL.of("_schemas")));
+            assertThat(append().topics())
+                    .hasSize(2)
+                    .allMatch(topic -> topic.causes().contains(StatusCode.REGISTRY_TAIL.of("topic", "_schemas")));
             assertThat(salvageSchemas().exitCode()).isEqualTo(1);
             assertThat(ids()).containsExactly(1L, 10_001L, 2L);
             assertThat(endOffset(payments)).isEqualTo(endOffset);

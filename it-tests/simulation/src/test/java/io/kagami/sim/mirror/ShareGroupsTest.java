@@ -151,7 +151,9 @@ class ShareGroupsTest {
             failOver();
 
             assertThat(Stops.receipt(world, "tin").differences())
-                    .contains(StatusCode.SHARE_REPEATS.of(10, "q").text());
+                    .contains(StatusCode.SHARE_REPEATS
+                            .of("records", 10, "groups", "q")
+                            .text());
             assertThat(pending()).isEqualTo(offsets(10, 30));
         });
     }
@@ -246,7 +248,9 @@ class ShareGroupsTest {
             failOver();
 
             assertThat(Stops.receipt(world, "tin").differences())
-                    .contains(StatusCode.SHARE_REPEATS.of(30, "q").text());
+                    .contains(StatusCode.SHARE_REPEATS
+                            .of("records", 30, "groups", "q")
+                            .text());
             assertThat(pending()).isEqualTo(offsets(0, 30));
         });
     }
@@ -260,7 +264,7 @@ class ShareGroupsTest {
             member.leave();
 
             assertThat(ok(world.operator.restore("tin")).topics().get(0).causes())
-                    .contains(StatusCode.RESTORE_RESETS_OFFSETS.of("q"));
+                    .contains(StatusCode.RESTORE_RESETS_OFFSETS.of("groups", "q"));
             failOver();
             assertThat(pending()).isEqualTo(offsets(20, 30));
         });
@@ -318,8 +322,10 @@ class ShareGroupsTest {
                             .topics()
                             .get(0)
                             .causes())
-                    .contains(StatusCode.HANDOVER_GROUP_CONFIGS.of("q (share.auto.offset.reset=earliest)"
-                            + (allowed ? "" : ", q (share.isolation.level=read_committed)")));
+                    .contains(StatusCode.HANDOVER_GROUP_CONFIGS.of(
+                            "groups",
+                            "q (share.auto.offset.reset=earliest)"
+                                    + (allowed ? "" : ", q (share.isolation.level=read_committed)")));
             assertThat(world.source.groups.configs.get("q"))
                     .containsEntry("share.auto.offset.reset", "latest")
                     .hasSize(allowed ? 2 : 1);
@@ -398,13 +404,15 @@ class ShareGroupsTest {
             assertNamedAsUnsynced("tin", !resumed);
             assertNamedAsUnsynced("tout", false);
             assertThat(Stops.receipt(world, "tout").differences())
-                    .contains(StatusCode.SHARE_REPEATS.of(1, "q").text());
+                    .contains(StatusCode.SHARE_REPEATS
+                            .of("records", 1, "groups", "q")
+                            .text());
         });
     }
 
     private void assertNamedAsUnsynced(String topic, boolean named) {
         assertThat(Stops.receipt(world, topic).differences())
-                .filteredOn(StatusCode.SHARE_GROUPS.of("q").text()::equals)
+                .filteredOn(StatusCode.SHARE_GROUPS.of("groups", "q").text()::equals)
                 .hasSize(named ? 1 : 0);
         assertThat(Stops.receipt(world, topic).maySkip().contains(StatusCode.SHARE_GROUPS.name()))
                 .isEqualTo(named);

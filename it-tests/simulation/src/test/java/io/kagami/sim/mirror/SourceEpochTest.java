@@ -86,7 +86,8 @@ class SourceEpochTest extends PartitionScenarios {
             world.run(25_000);
             assertThat(state().phase()).as("it may be a broker that lags").isEqualTo(Phase.MIRRORING);
             awaitPermanentFailure();
-            assertThat(state().error()).isEqualTo(StatusCode.EPOCH_DECREASED.of(before, source.epoch));
+            assertThat(state().error())
+                    .isEqualTo(StatusCode.EPOCH_DECREASED.of("previous", before, "epoch", source.epoch));
             world.operator.recover("t0");
             world.run(10_000);
             assertThat(Stream.ofNullable(state().error()))

@@ -79,7 +79,10 @@ class SourceTailTest {
         world.run(ROUND_MS);
         assertThat(world.operator.describe().health().notes())
                 .isEqualTo(
-                        records == 0 ? List.of() : List.of(StatusCode.SOURCE_TAIL.of(records, "t0 (" + records + ")")));
+                        records == 0
+                                ? List.of()
+                                : List.of(StatusCode.SOURCE_TAIL.of(
+                                        "records", records, "topics", "t0 (" + records + ")")));
         assertThat(world.world.nodes().stream()
                         .mapToDouble(SourceTailTest::gauge)
                         .sum())

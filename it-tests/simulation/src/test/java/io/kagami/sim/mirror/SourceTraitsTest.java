@@ -202,7 +202,7 @@ class SourceTraitsTest extends PartitionScenarios {
             append(source, 1);
             world.run(90_000);
             world.awaitPhase("t0", Phase.FAILED);
-            assertThat(state().error()).isEqualTo(StatusCode.SOURCE_OUTAGE.of(Errors.UNKNOWN_SERVER_ERROR));
+            assertThat(state().error()).isEqualTo(StatusCode.SOURCE_OUTAGE.of("error", Errors.UNKNOWN_SERVER_ERROR));
             world.source.refused = Errors.NONE;
             world.awaitEqual();
         });
@@ -221,8 +221,7 @@ class SourceTraitsTest extends PartitionScenarios {
             assertThat(world.operator.start("o.*").errorCode()).isNotZero();
             world.awaitEqual();
             assertThat(health()).matches(MirrorHealth::isConnected);
-            assertThat(health().notes().stream()
-                            .anyMatch(notice(StatusCode.LISTING_FAILED, "reason", "use topic names")))
+            assertThat(health().notes().stream().anyMatch(notice(StatusCode.MIRROR_NOTE, "reason", "use topic names")))
                     .isEqualTo(warns);
         });
     }
@@ -234,7 +233,7 @@ class SourceTraitsTest extends PartitionScenarios {
             begin();
             world.run(5000);
             assertThat(world.source.fetches).isLessThan(40);
-            assertThat(health().notes()).contains(StatusCode.LEADER_ONLY_FETCH.of(10));
+            assertThat(health().notes()).contains(StatusCode.LEADER_ONLY_FETCH.of("version", 10));
             world.crash(false);
             append(source, 3);
             world.awaitEqual();

@@ -65,9 +65,10 @@ class SyncTest {
             world.run(6_000);
             Stores stores = world.auditor.stores();
             assertThat(stores.offsets("t0", 0).keySet()).isEqualTo(Set.copyOf(groups));
-            stores.offsets("t0", 0).forEach((group, commit) -> assertThat(
-                            List.of(commit.offset(), commit.leaderEpoch(), commit.metadata()))
-                    .isEqualTo(List.of(half, 0, "of " + group)));
+            stores.offsets("t0", 0)
+                    .forEach((group, commit) -> assertThat(
+                                    List.of(commit.offset(), commit.leaderEpoch(), commit.metadata()))
+                            .isEqualTo(List.of(half, 0, "of " + group)));
             assertThat(stores.offsets("t0", 1)).containsOnlyKeys("g0");
             assertThat(world.committed("g0", "t0", 1)).isZero();
             assertThat(stores.offsets("elsewhere", 3)).isEmpty();
@@ -101,7 +102,7 @@ class SyncTest {
             MirrorSync configs = world.operator.sync("configs");
             assertThat(configs.state()).isEqualTo("FAILED");
             assertThat(configs.errorMessage())
-                    .contains("TOPIC_AUTHORIZATION_FAILED", "the destination keeps its current configs");
+                    .contains("TOPIC_AUTHORIZATION_FAILED", "the local topic keeps its current configs");
             assertThat(configs.lastSuccessAgoMs()).isEqualTo(-1);
             assertThat(world.operator.sync("groups").state()).isEqualTo("OK");
             assertThat(world.committed("g", "t0", 0)).isEqualTo(1);

@@ -108,7 +108,7 @@ class TopicIdentityTest extends PartitionScenarios {
             world.awaitEqual("t_1");
             world.run(5000);
             assertThat(world.topic("t_1")).isNull();
-            assertThat(health().notes()).anyMatch(notice(StatusCode.TOPICS_NOT_MIRRORED, "topics", "t_1 (", "t.1"));
+            assertThat(health().notes()).anyMatch(notice(StatusCode.MIRROR_NOTE, "reason", "t_1 (", "t.1"));
             world.applications.admin.deleteTopic("t.1");
             world.awaitEqual();
             assertThat(health().text()).doesNotContain("t_1");

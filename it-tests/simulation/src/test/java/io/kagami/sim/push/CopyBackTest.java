@@ -233,9 +233,11 @@ class CopyBackTest {
             outage.failOver();
             List<Receipt> receipts = world.operator.receipts();
             assertThat(receipts.get(receipts.size() - 1).partitions().get(0).remark())
-                    .contains(StatusCode.HANDOVER_RESTORED.of(end - 1).text())
+                    .contains(StatusCode.HANDOVER_RESTORED
+                            .of("lastOffset", end - 1)
+                            .text())
                     .endsWith(StatusCode.HANDOVER_LOST
-                            .of(world.log(0).end, end - 1)
+                            .of("firstOffset", world.log(0).end, "lastOffset", end - 1)
                             .cause());
 
             outage.end();

@@ -114,8 +114,9 @@ class ShareDeliveryTest {
             assertThat(offsets(remoteMember(client))).containsExactly(0L);
             member.join(QUEUE.topic());
             assertThatThrownBy(() -> member.fetch(QUEUE, 1, false, 100))
-                    .isInstanceOfSatisfying(RequestFailed.class, e -> assertThat(e.error())
-                            .isEqualTo(Errors.SHARE_SESSION_LIMIT_REACHED));
+                    .isInstanceOfSatisfying(
+                            RequestFailed.class,
+                            e -> assertThat(e.error()).isEqualTo(Errors.SHARE_SESSION_LIMIT_REACHED));
 
             client.process().kill();
             world.run(1_000);
@@ -240,7 +241,7 @@ class ShareDeliveryTest {
             assertThatThrownBy(() -> member.fetch(QUEUE, 1, false, 60_000))
                     .isInstanceOfSatisfying(
                             RequestFailed.class, e -> assertThat(e.error()).isEqualTo(Errors.REPLICA_NOT_AVAILABLE));
-            assertThat(findings(isolated)).containsExactly(StatusCode.SHARE_STATE_STALLED.of("q"));
+            assertThat(findings(isolated)).containsExactly(StatusCode.SHARE_STATE_STALLED.of("groups", "q"));
 
             world.run(15_000);
             produce(1);

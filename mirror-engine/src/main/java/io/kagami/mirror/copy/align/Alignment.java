@@ -48,7 +48,7 @@ public final class Alignment {
     private static final long LOCAL_WAIT_MS = 200;
     private static final long RETRY_INITIAL_MS = 100;
     private static final long RETRY_MAX_MS = 5000;
-    private static final String LOCAL_LOG = "waiting for the destination log; if this persists, see the server log";
+    private static final String LOCAL_LOG = "waiting for the local log; if this persists, see the server log";
 
     private final LeaderContext mirror;
     private final SourceCluster source;
@@ -180,7 +180,7 @@ public final class Alignment {
             if (common.end() < at.endOffset()) {
                 refuse(run, at, common.end(), how);
             } else {
-                part.owner().failed(Failure.realign(StatusCode.DIVERGENCE_NOT_CONFIRMED.of(how)));
+                part.owner().failed(Failure.realign(StatusCode.DIVERGENCE_NOT_CONFIRMED.of("evidence", how)));
             }
         });
     }
@@ -399,7 +399,9 @@ public final class Alignment {
         }
         if (run.why() == Trigger.OUT_OF_RANGE) {
             long sourceStart = part.fetch().sourceStart();
-            part.owner().failed(Failure.realign(StatusCode.OFFSET_OUT_OF_RANGE.of(at.endOffset(), sourceStart)));
+            part.owner()
+                    .failed(Failure.realign(StatusCode.OFFSET_OUT_OF_RANGE.of(
+                            "offset", at.endOffset(), "sourceStartOffset", sourceStart)));
             return;
         }
         // Always wait: a crash may have interrupted the wait after a truncation.
@@ -481,12 +483,14 @@ public final class Alignment {
                 then.found(at, common);
             } else if (found instanceof Found.Unavailable no) {
                 if (part.fetch().phase() == Phase.MIRRORING && run.why() != Trigger.NEW_LEADER) {
-                    part.owner().failed(Failure.realign(StatusCode.DIVERGENCE_NOT_LOCATED.of(no.text())));
+                    part.owner().failed(Failure.realign(StatusCode.DIVERGENCE_NOT_LOCATED.of("reason", no.text())));
                 } else {
                     retry(run, no.text(), attempt);
                 }
             } else {
-                part.owner().failed(Failure.retryable(StatusCode.ALIGNMENT_FAILED.of(((Found.Refused) found).text())));
+                part.owner()
+                        .failed(Failure.retryable(StatusCode.PARTITION_ERROR.of(
+                                "reason", "alignment: " + ((Found.Refused) found).text())));
             }
         }));
     }
@@ -645,9 +649,11 @@ public final class Alignment {
 
     /** Moves an empty log to an offset, after confirming the source's identity. */
     private void restart(Run run, long offset, Runnable then) {
-        guard.check(run.part(), run.current(), () -> putAt(run, offset, then), why -> run.part()
-                .owner()
-                .failed(why));
+        guard.check(
+                run.part(),
+                run.current(),
+                () -> putAt(run, offset, then),
+                why -> run.part().owner().failed(why));
     }
 
     private void onGap(Run run, Position at, long firstMissing, long sourceStart, int attempt) {
@@ -673,7 +679,8 @@ public final class Alignment {
                 run.ifCurrent(at -> then.run()),
                 run.ifCurrent(failure -> run.part()
                         .owner()
-                        .failed(Failure.realign(StatusCode.LOG_RESET_FAILED.of(offset, Texts.reason(failure))))));
+                        .failed(Failure.realign(
+                                StatusCode.LOG_RESET_FAILED.of("offset", offset, "reason", Texts.reason(failure))))));
     }
 
     private void restarted(Run run) {
@@ -697,12 +704,36 @@ public final class Alignment {
         long end = at.endOffset();
         String config = ConfigRules.UNCLEAN_ELECTION;
         Notice cause = at.isEmpty()
-                ? StatusCode.EMPTY_LOG_DIVERGES.of(how, end, end - common, common, config)
-                : StatusCode.LOGS_DIVERGE.of(how, end, at.lastBatchEpoch(), end - common, common, config);
+                ? StatusCode.EMPTY_LOG_DIVERGES.of(
+                        "evidence",
+                        how,
+                        "endOffset",
+                        end,
+                        "offsets",
+                        end - common,
+                        "startOffset",
+                        common,
+                        "config",
+                        config)
+                : StatusCode.LOGS_DIVERGE.of(
+                        "evidence",
+                        how,
+                        "endOffset",
+                        end,
+                        "epoch",
+                        at.lastBatchEpoch(),
+                        "offsets",
+                        end - common,
+                        "startOffset",
+                        common,
+                        "config",
+                        config);
         run.part().owner().failed(Failure.permanent(cause));
     }
 
     private static void refuse(PartitionAlignment part, StatusCode code, long startOffset, long endOffset) {
-        part.owner().failed(Failure.permanent(code.of(endOffset - startOffset, startOffset, endOffset)));
+        part.owner()
+                .failed(Failure.permanent(code.of(
+                        "offsets", endOffset - startOffset, "startOffset", startOffset, "endOffset", endOffset)));
     }
 }

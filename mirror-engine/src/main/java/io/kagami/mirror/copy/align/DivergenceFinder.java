@@ -66,10 +66,12 @@ final class DivergenceFinder {
 
     /** @param bound an upper bound for the result, whatever the epochs say */
     void find(MirrorPartition id, Position at, long bound, Consumer<Found> then) {
-        EpochSearch.Local local =
-                new EpochSearch.Local(at.startOffset(), at.endOffset(), at.lastBatchEpoch(), epoch -> mirror.local()
-                        .endOfEpoch(id, epoch)
-                        .map(end -> new EpochAnswer(end.epoch(), end.endOffset())));
+        EpochSearch.Local local = new EpochSearch.Local(
+                at.startOffset(),
+                at.endOffset(),
+                at.lastBatchEpoch(),
+                epoch ->
+                        mirror.local().endOfEpoch(id, epoch).map(end -> new EpochAnswer(end.epoch(), end.endOffset())));
         // The end of the source's current epoch is its log end offset.
         Step first = at.isEmpty() && at.lastBatchEpoch() < 0 && bound >= at.endOffset()
                 ? new Step.Lookup(source.leader(id.topic(), id.partition()).epoch(), at.endOffset())
@@ -201,6 +203,6 @@ final class DivergenceFinder {
                 mirror.local().endIfTruncated(search.id(), common),
                 end -> search.then().accept(new Found.Point(common, end, sourceStart, unproven)),
                 failure -> search.then()
-                        .accept(new Found.Unavailable("the destination log cannot be read: " + Texts.reason(failure))));
+                        .accept(new Found.Unavailable("the local log cannot be read: " + Texts.reason(failure))));
     }
 }

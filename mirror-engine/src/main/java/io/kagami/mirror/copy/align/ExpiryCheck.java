@@ -25,18 +25,20 @@ record ExpiryCheck(LeaderContext mirror, SourceCluster source, RecopyCheck.Log l
         }
         LogView view = mirror.local()
                 .log(log.id())
-                .orElseThrow(() -> new IllegalStateException("the destination log is not open"))
+                .orElseThrow(() -> new IllegalStateException("the local log is not open"))
                 .view();
-        return sourceOffset(OffsetQuery.LAST_STABLE.timestamp()).thenCompose(sourceEnd -> mirror.flow()
-                .on(NotLocalException.retry(
-                        () -> (retention.bytes() >= 0 && retention.couldLeave(estimateBytes(view, sourceEnd - offset)))
-                                || beginsExpired(view, keptFromMs),
-                        mirror.pushes().readers()))
-                .thenCompose(expired -> expired || keptFromMs < 0
-                        ? CompletableFuture.completedFuture(expired)
-                        : sourceOffset(keptFromMs)
-                                .thenApply(kept -> (kept < 0 ? sourceEnd : kept)
-                                        > log.common().sourceStart())));
+        return sourceOffset(OffsetQuery.LAST_STABLE.timestamp())
+                .thenCompose(sourceEnd -> mirror.flow()
+                        .on(NotLocalException.retry(
+                                () -> (retention.bytes() >= 0
+                                                && retention.couldLeave(estimateBytes(view, sourceEnd - offset)))
+                                        || beginsExpired(view, keptFromMs),
+                                mirror.pushes().readers()))
+                        .thenCompose(expired -> expired || keptFromMs < 0
+                                ? CompletableFuture.completedFuture(expired)
+                                : sourceOffset(keptFromMs)
+                                        .thenApply(kept -> (kept < 0 ? sourceEnd : kept)
+                                                > log.common().sourceStart())));
     }
 
     /** The records that were written since the stop are the sample only if no mirrored one remains. It blocks on the disk. */

@@ -136,7 +136,7 @@ final class LogTruncator {
         };
         Optional<Position> local = mirror.local().position(part.id());
         if (local.isEmpty()) {
-            abandon.accept(new IllegalStateException("the destination log is not open"));
+            abandon.accept(new IllegalStateException("the local log is not open"));
             return;
         }
         Position at = local.get();
@@ -323,7 +323,7 @@ final class LogTruncator {
         });
         Optional<Position> at = mirror.local().position(part.id());
         if (at.isEmpty()) {
-            retry.accept("the destination log is offline; see the server log");
+            retry.accept("the local log is offline; see the server log");
             return;
         }
         change(

@@ -98,15 +98,14 @@ final class RecopyCheck {
                                     >= Math.min(sourceStart, log.common().end())) {
                         then.accept(0L);
                     } else if (local.isEmpty()) {
-                        failed.accept("the destination log is not open");
+                        failed.accept("the local log is not open");
                     } else {
                         mirror.onLoop(
                                 NotLocalException.retry(
                                         () -> batchBoundary(local.get().view(), sourceStart),
                                         mirror.pushes().readers()),
                                 then,
-                                failure ->
-                                        failed.accept("the destination log cannot be read: " + Texts.reason(failure)));
+                                failure -> failed.accept("the local log cannot be read: " + Texts.reason(failure)));
                     }
                 },
                 failed);
@@ -207,7 +206,7 @@ final class RecopyCheck {
                                 restored -> decide(log, written, restored.configs(), then, failed),
                                 failed);
                     },
-                    failure -> failed.accept("the destination log cannot be read: " + Texts.reason(failure)));
+                    failure -> failed.accept("the local log cannot be read: " + Texts.reason(failure)));
         } else {
             then.accept(Optional.empty());
         }

@@ -34,14 +34,17 @@ final class RelayRewind {
                 .failed(
                         push.isActive()
                                 ? StatusCode.PUSH_DIFFERS.of(
-                                        offset, "the mirror has truncated records that were pushed")
+                                        "offset",
+                                        offset,
+                                        "reason",
+                                        "the local log has lost records that were copied to the target")
                                 : null);
         return mirror.pushes()
                 .store(id, push.id(), mirror.leadership().electedEpoch(id), lowered)
                 .thenAccept(accepted -> {
                     if (!accepted) {
                         throw new Refused(
-                                Errors.NOT_LEADER_OR_FOLLOWER.code(), "the partition's leader or push has changed");
+                                Errors.NOT_LEADER_OR_FOLLOWER.code(), "the partition's leader or copy has changed");
                     }
                 });
     }

@@ -189,9 +189,8 @@ final class RetentionGaps {
                         continueAt(gap, end);
                     }
                 }),
-                gap.ifCurrent(failure -> gap.retry()
-                        .accept("the records that only this cluster keeps cannot be restored: "
-                                + Texts.reason(failure))));
+                gap.ifCurrent(failure ->
+                        gap.retry().accept("the kept records cannot be restored: " + Texts.reason(failure))));
     }
 
     /** A failover restores the handed-over records, so the partition halts if a group still needs them, or if that cannot be known. */
@@ -212,7 +211,10 @@ final class RetentionGaps {
     private void loseRecords(Gap gap) {
         long lastMissing = gap.sourceStart() - 1;
         if (mirror.config().haltOnRetentionGap()) {
-            halt(gap, StatusCode.RETENTION_GAP_HALTED.of(gap.firstMissing(), lastMissing, mirror.name()));
+            halt(
+                    gap,
+                    StatusCode.RETENTION_GAP_HALTED.of(
+                            "firstOffset", gap.firstMissing(), "lastOffset", lastMissing, "mirror", mirror.name()));
         } else if (beginsMirroring(gap)) {
             mirror.whenDone(retention.check(gap.id().topic(), gap.current()), gap.ifCurrent(verdict -> {
                 switch (verdict) {
@@ -228,10 +230,9 @@ final class RetentionGaps {
         } else {
             gap.part()
                     .owner()
-                    .note(StatusCode.RETENTION_GAP
-                                    .of(gap.firstMissing(), lastMissing)
-                                    .cause()
-                            + "; waiting for the source's topic configs before destination records are deleted");
+                    .note(
+                            "the source deleted offsets " + gap.firstMissing() + " to " + lastMissing
+                                    + " before they were copied; waiting for the source's topic configs before local records are deleted");
             mirror.whenDone(retention.check(gap.id().topic(), gap.current()), gap.ifCurrent(verdict -> {
                 gap.part().owner().note(null);
                 switch (verdict) {
@@ -249,13 +250,21 @@ final class RetentionGaps {
         long start = gap.at().isEmpty() ? gap.firstMissing() : gap.at().startOffset();
         long end = Math.max(gap.at().endOffset(), Math.min(gap.sourceStart(), mirror.handedOverOffset(gap.id())));
         return StatusCode.RETENTION_GAP_KEPT.of(
+                "firstOffset",
                 gap.firstMissing(),
+                "lastOffset",
                 gap.sourceStart() - 1,
+                "offsets",
                 end - start,
+                "startOffset",
                 start,
+                "endOffset",
                 end,
+                "reason",
                 reason,
+                "mirror",
                 mirror.name(),
+                "topic",
                 gap.id().topic());
     }
 
@@ -393,7 +402,7 @@ final class RetentionGaps {
                 .addKeyValue("firstMissing", gap.firstMissing())
                 .addKeyValue("sourceStart", gap.sourceStart())
                 .log("Retention gap: mirroring continues at the source log start offset");
-        Notice cause = StatusCode.RETENTION_GAP.of(gap.firstMissing(), endOffset - 1);
+        Notice cause = StatusCode.RETENTION_GAP.of("firstOffset", gap.firstMissing(), "lastOffset", endOffset - 1);
         gap.part().onRetentionGap(cause);
         return cause.cause();
     }
@@ -438,8 +447,7 @@ final class RetentionGaps {
                                 why -> gap.part().owner().failed(why));
                     }
                 }),
-                gap.ifCurrent(
-                        failure -> gap.retry().accept("the destination log cannot be read: " + Texts.reason(failure))));
+                gap.ifCurrent(failure -> gap.retry().accept("the local log cannot be read: " + Texts.reason(failure))));
     }
 
     /** After a power loss or an unclean election, the gap can begin below the cut. */
@@ -448,8 +456,7 @@ final class RetentionGaps {
                 events.beforePadding(gap.id(), gap.firstMissing(), endOffset),
                 gap.ifCurrent(done -> then.run()),
                 gap.ifCurrent(failure -> gap.retry()
-                        .accept("waiting for the mirror's coordinator after a retention gap: "
-                                + Texts.reason(failure))));
+                        .accept("waiting for the coordinator after a retention gap: " + Texts.reason(failure))));
     }
 
     private void pad(Gap gap, long endOffset, List<ProducerEntry> open, Map<String, Long> readBy) {
@@ -480,7 +487,7 @@ final class RetentionGaps {
                                 continueAt(gap, endOffset);
                             } else {
                                 gap.retry()
-                                        .accept("the destination log cannot be continued after a retention gap: "
+                                        .accept("the local log cannot be continued after a retention gap: "
                                                 + (outcome.result() == Result.NO_SPACE
                                                         ? "a disk is full"
                                                         : "its leader or its end offset has changed"));

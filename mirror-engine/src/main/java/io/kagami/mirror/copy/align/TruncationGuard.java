@@ -29,7 +29,10 @@ final class TruncationGuard {
     /** A recreated topic is unrelated to the copy, even if their epochs match. */
     Failure anotherTopic(PartitionAlignment part) {
         return Failure.permanent(StatusCode.TOPIC_RECREATED.of(
-                source.topicId(part.id().topic()), part.fetch().sourceKey().topicId()));
+                "topicId",
+                source.topicId(part.id().topic()),
+                "previousId",
+                part.fetch().sourceKey().topicId()));
     }
 
     /** Exactly one of the callbacks runs, on the loop, unless {@code current} has become false. */
@@ -53,7 +56,7 @@ final class TruncationGuard {
     }
 
     private static Failure postponed(String reason) {
-        return Failure.realign(StatusCode.TRUNCATION_POSTPONED.of(reason));
+        return Failure.realign(StatusCode.PARTITION_ERROR.of("reason", "nothing was truncated because " + reason));
     }
 
     private void unlessLooped(

@@ -260,7 +260,7 @@ final class TruncationPlanner {
     void recordGap(PartitionAlignment part, BooleanSupplier current, LedgerEntry entry, String text, Runnable then) {
         mirror.onLoop(
                 mirror.ledger().add(entry), ifCurrent(current, written -> then.run()), ifCurrent(current, failure -> {
-                    Notice why = StatusCode.LEDGER_WRITE_FAILED.of(text, Texts.reason(failure));
+                    Notice why = StatusCode.LEDGER_WRITE_FAILED.of("loss", text, "reason", Texts.reason(failure));
                     part.owner()
                             .failed(MirrorPeers.awaitsUpgrade(failure) ? Failure.storage(why) : Failure.realign(why));
                 }));
@@ -276,7 +276,7 @@ final class TruncationPlanner {
     }
 
     static void fail(PartitionAlignment part, Throwable failure) {
-        Notice cause = StatusCode.TRUNCATION_FAILED.of(Texts.reason(failure));
+        Notice cause = StatusCode.TRUNCATION_FAILED.of("reason", Texts.reason(failure));
         boolean storage = Causes.of(failure) instanceof StorageFault || MirrorPeers.awaitsUpgrade(failure);
         part.owner().failed(storage ? Failure.storage(cause) : Failure.realign(cause));
     }

@@ -66,7 +66,11 @@ final class BadBatches {
             } else if (state.attempts < ATTEMPTS_MAX) {
                 again(from, part, requested, batches);
             } else {
-                fail(part, Failure.retryable(StatusCode.BATCH_END_UNKNOWN.of(fault)));
+                fail(
+                        part,
+                        Failure.retryable(StatusCode.PARTITION_ERROR.of(
+                                "reason",
+                                fault + "; the batch cannot be quarantined because its end cannot be determined")));
             }
         }
     }
@@ -112,7 +116,8 @@ final class BadBatches {
                 failure -> {
                     part.assignment().resume();
                     if (part.owner().action() == action) {
-                        Notice why = StatusCode.QUARANTINE_FAILED.of(text, Texts.reason(failure));
+                        Notice why = StatusCode.PARTITION_ERROR.of(
+                                "reason", text + "; the batch could not be quarantined: " + Texts.reason(failure));
                         boolean storage =
                                 Causes.of(failure) instanceof StorageFault || MirrorPeers.awaitsUpgrade(failure);
                         fail(part, storage ? Failure.storage(why) : Failure.retryable(why));

@@ -60,8 +60,8 @@ final class FetchConnector {
                     } else if (version < FetchRequests.VERSION_MIN) {
                         busy = false;
                         made.close();
-                        unusable.accept(
-                                StatusCode.FETCH_UNSUPPORTED.of(made.node(), version, FetchRequests.VERSION_MIN));
+                        unusable.accept(StatusCode.FETCH_UNSUPPORTED.of(
+                                "broker", made.node(), "version", version, "minimum", FetchRequests.VERSION_MIN));
                     } else {
                         checkClusterId(made, ok, failed);
                     }
@@ -131,7 +131,8 @@ final class FetchConnector {
     void backOff(Throwable why, Runnable retry) {
         failures++;
         lostAtMs = trouble == null ? executor.nowMs() : lostAtMs;
-        trouble = StatusCode.BROKER_NOT_RESPONDING.of(node, Instant.ofEpochMilli(lostAtMs), Texts.reason(why));
+        trouble = StatusCode.BROKER_NOT_RESPONDING.of(
+                "broker", node, "since", Instant.ofEpochMilli(lostAtMs), "reason", Texts.reason(why));
         busy = true;
         long delayMs = RetryPolicy.backoffMs(failures, RECONNECT_INITIAL_MS, RECONNECT_MAX_MS, executor.jitter());
         executor.after(Math.max(delayMs, RECONNECT_INITIAL_MS / 2), () -> {

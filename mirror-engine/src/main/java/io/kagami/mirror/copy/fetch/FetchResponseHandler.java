@@ -342,7 +342,9 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
                 fetchers.leaderError(part, false);
             }
         } else if (failure != null) {
-            Notice cause = StatusCode.APPEND_FAILED.of(walk.firstOffset(), Texts.reason(why));
+            Notice cause = StatusCode.PARTITION_ERROR.of(
+                    "reason",
+                    "the append to the local log at offset " + walk.firstOffset() + " failed: " + Texts.reason(why));
             LOG.atError()
                     .addKeyValue("mirror", mirror.name())
                     .addKeyValue("partition", part)
@@ -423,13 +425,14 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
     /** An outage within the source, such as of its remote store, may outlast any number of attempts. */
     private static Failure fetchFailure(Errors error, String topic) {
         if (error == Errors.TOPIC_AUTHORIZATION_FAILED) {
-            return Failure.untilResolved(StatusCode.READ_DENIED.of(topic));
+            return Failure.untilResolved(StatusCode.READ_DENIED.of("topic", topic));
         }
         boolean outage = error == Errors.UNKNOWN_SERVER_ERROR
                 || (error.exception() instanceof RetriableException && error != Errors.CORRUPT_MESSAGE);
         return outage
-                ? Failure.untilResolved(StatusCode.SOURCE_OUTAGE.of(error.name()))
-                : Failure.retryable(StatusCode.FETCH_FAILED.of(error.name()));
+                ? Failure.untilResolved(StatusCode.SOURCE_OUTAGE.of("error", error.name()))
+                : Failure.retryable(StatusCode.PARTITION_ERROR.of(
+                        "reason", "the source responded to a fetch with " + error.name()));
     }
 
     private boolean hinted(PartitionFetch part, PartitionData data) {

@@ -44,6 +44,7 @@ import org.slf4j.LoggerFactory;
  * while one response is being appended. Partitions with a backlog move to a {@link CatchUp}. A lost connection fails no partition and
  * is retried indefinitely. Used on the mirror's loop only.
  */
+@SuppressWarnings("ReferenceEquality") // a new connection is another one, even to the same broker
 final class SourceFetcher implements CatchUp.Owner, SessionMeasurement {
     private static final Logger LOG = LoggerFactory.getLogger(SourceFetcher.class);
     private static final short FETCH = 1;
@@ -682,7 +683,7 @@ final class SourceFetcher implements CatchUp.Owner, SessionMeasurement {
             return;
         }
         suspects.remove(culprit.sourceKey());
-        listener.onTooLarge(culprit, StatusCode.FETCH_TOO_LARGE.of(Texts.reason(why)));
+        listener.onTooLarge(culprit, StatusCode.FETCH_TOO_LARGE.of("reason", Texts.reason(why)));
     }
 
     private void lost(Connection which, Throwable why) {

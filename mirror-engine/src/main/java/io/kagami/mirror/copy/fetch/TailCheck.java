@@ -16,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
  * Compares a log's last batch with the source's before the first append from a new connection. Nothing else reveals a leader that lost its newest
  * records in a crash and has since written as many. Used on the mirror's loop only.
  */
+@SuppressWarnings("ReferenceEquality") // a check holds for one connection
 final class TailCheck {
 
     private final MirrorExecutor loop;
@@ -98,7 +99,7 @@ final class TailCheck {
             if (outcome instanceof Outcome.Unavailable no) {
                 drop(part, check, no.text());
             } else if (outcome instanceof Outcome.Beyond) {
-                drop(part, check, "the destination log changed during the check");
+                drop(part, check, "the local log changed during the check");
             } else if (outcome instanceof Outcome.Compared compared && compared.verdict() == Verdict.OTHER) {
                 part.tail().connection = null;
                 check.completeExceptionally(
@@ -119,8 +120,8 @@ final class TailCheck {
     private static void drop(PartitionFetch part, CompletableFuture<Void> check, String why) {
         if (!check.isDone()) {
             part.tail().connection = part.tail().result == check ? null : part.tail().connection;
-            check.completeExceptionally(new NotPassed(
-                    false, "the last destination records could not be compared with the source's: " + why));
+            check.completeExceptionally(
+                    new NotPassed(false, "the last local records could not be compared with the source's: " + why));
         }
     }
 }

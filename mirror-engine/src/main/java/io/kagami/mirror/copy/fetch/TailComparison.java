@@ -69,18 +69,21 @@ final class TailComparison {
                 -1,
                 "a drain found that the last batch differs from the source's; earlier ones were not compared",
                 null);
-        mirror.onLoop(mirror.ledger().addFinding(finding), added -> {}, failure -> LOG.atWarn()
-                .addKeyValue("entry", finding)
-                .addKeyValue("reason", Texts.reason(failure))
-                .log("Failed to record a difference in the ledger"));
+        mirror.onLoop(
+                mirror.ledger().addFinding(finding),
+                added -> {},
+                failure -> LOG.atWarn()
+                        .addKeyValue("entry", finding)
+                        .addKeyValue("reason", Texts.reason(failure))
+                        .log("Failed to record a difference in the ledger"));
     }
 
     private void onOutcome(PartitionFetch part, long generation, long lastOffset, BatchProbe.Outcome outcome) {
         if (outcome instanceof BatchProbe.Outcome.Unavailable none) {
-            report(part, "the last destination batch could not be compared with the source's: " + none.text());
+            report(part, "the last local batch could not be compared with the source's: " + none.text());
         } else if (outcome instanceof BatchProbe.Outcome.Beyond
                 || (outcome instanceof BatchProbe.Outcome.Compared compared && compared.verdict() == Verdict.OTHER)) {
-            report(part, "the last destination batch differs from the source's");
+            report(part, "the last local batch differs from the source's");
             // The fetcher reports a shorter source itself, and an alignment may be truncating a detached partition.
             if (outcome instanceof BatchProbe.Outcome.Compared
                     && part.isAssigned()

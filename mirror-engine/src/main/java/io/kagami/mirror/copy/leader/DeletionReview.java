@@ -383,7 +383,7 @@ public final class DeletionReview implements DeletionCheck {
         private LogView view() {
             return mirror.local()
                     .log(id)
-                    .orElseThrow(() -> new IllegalStateException("the destination log is not open on this node"))
+                    .orElseThrow(() -> new IllegalStateException("the local log is not open on this node"))
                     .view();
         }
     }

@@ -343,7 +343,7 @@ public final class Discovery {
                         shrunk.topic(),
                         shrunk.to(),
                         stillMissing,
-                        StatusCode.PARTITIONS_REMOVED.of(shrunk.to(), shrunk.from()));
+                        StatusCode.PARTITIONS_REMOVED.of("source", shrunk.to(), "destination", shrunk.from()));
             } else if (finding instanceof Finding.Excluded) {
                 exclusion.pause(); // covers all excluded topics
             } else if (finding instanceof Finding.Occupied taken) {
@@ -389,7 +389,7 @@ public final class Discovery {
 
     private void onRecreated(Finding.Recreated found) {
         if (!recreations.isOutdated(found.is())) {
-            fail(found.topic(), 0, StatusCode.TOPIC_RECREATED.of(found.is(), found.was()));
+            fail(found.topic(), 0, StatusCode.TOPIC_RECREATED.of("topicId", found.is(), "previousId", found.was()));
             leaders.send(found.topic(), leader -> leader.recordRecreation(found.topic(), found.is()));
             recreations.onRecreated(found.topic());
         }
@@ -459,16 +459,21 @@ public final class Discovery {
         List<Notice> notes = new ArrayList<>(exclusion.notes());
         notes.addAll(unmirrored.notes());
         if (!mirrorMakerCopies.isEmpty()) {
-            notes.add(StatusCode.MIRRORMAKER_COPIES.of(Texts.some(mirrorMakerCopies.stream()
-                    .map(mirror.config().prefix()::strip)
-                    .toList())));
+            notes.add(StatusCode.MIRRORMAKER_COPIES.of(
+                    "topics",
+                    Texts.some(mirrorMakerCopies.stream()
+                            .map(mirror.config().prefix()::strip)
+                            .toList())));
         }
         if (listingFailure != null && mirror.config().includesPatterns()) {
-            notes.add(StatusCode.LISTING_FAILED.of(listingFailure));
+            notes.add(StatusCode.MIRROR_NOTE.of("reason", "topics.include finds only exact names: " + listingFailure));
         }
         if (nothingVisible && source.isReachable()) {
-            notes.add(StatusCode.NO_TOPIC_VISIBLE.of(
-                    String.join(",", mirror.config().bootstrapServers())));
+            notes.add(StatusCode.NOTHING_SELECTED.of(
+                    "reason",
+                    "topics.include matches no topic at "
+                            + String.join(",", mirror.config().bootstrapServers())
+                            + "; topics without a DESCRIBE or READ ACL for the mirror's principal are not listed"));
         }
         return notes;
     }
@@ -479,7 +484,7 @@ public final class Discovery {
         for (String name : mirror.config().includedNames()) {
             if (source.faults().isDenied(AclOperation.DESCRIBE, name)
                     && mirror.cluster().topic(name).isEmpty()) {
-                reasons.put(name, StatusCode.TOPIC_DENIED.of("READ and DESCRIBE_CONFIGS"));
+                reasons.put(name, StatusCode.TOPIC_DENIED.of("operations", "READ and DESCRIBE_CONFIGS"));
             }
         }
         TopicSelector discovered = mirror.discovery();
@@ -489,7 +494,10 @@ public final class Discovery {
                 continue;
             }
             if (local.isEmpty()) {
-                reasons.putIfAbsent(name, StatusCode.TOPIC_IS_NEW.of());
+                reasons.putIfAbsent(
+                        name,
+                        StatusCode.WAITING.of(
+                                "reason", "it is new on the source, and is started at the next metadata refresh"));
             } else if (!mirror.name().equals(local.get().mirror())) {
                 reasons.put(
                         name,
@@ -546,7 +554,11 @@ public final class Discovery {
                             .log("Added partitions to match the source topic");
                 },
                 failure -> unmirrored.failed(
-                        grown.topic(), StatusCode.PARTITIONS_NOT_ADDED.of(grown.to(), Texts.reason(failure))));
+                        grown.topic(),
+                        StatusCode.MIRROR_NOTE.of(
+                                "reason",
+                                "increasing the partition count to " + grown.to() + " failed: "
+                                        + Texts.reason(failure))));
     }
 
     private void onCreated(List<TopicResult> results) {

@@ -79,8 +79,12 @@ final class ExcludedTopics {
         List<Notice> notes = new ArrayList<>();
         Map<String, String> paused = excluded(topic -> topic.role().isPaused());
         if (!paused.isEmpty()) {
-            notes.add(StatusCode.TOPICS_EXCLUDED.of(
-                    Printable.list(paused.keySet(), topic -> topic + " (" + paused.get(topic) + ")", NAMED_MAX)));
+            notes.add(StatusCode.MIRROR_NOTE.of(
+                    "reason",
+                    "paused because topics.exclude matches: "
+                            + Printable.list(
+                                    paused.keySet(), topic -> topic + " (" + paused.get(topic) + ")", NAMED_MAX)
+                            + "; these topics stay read-only until they are stopped"));
         }
         List<String> vendors = mirror.cluster().topicsOf(mirror.name()).stream()
                 .filter(topic -> topic.role().isFetched() && VendorTopics.isInternal(mirror.config(), topic.name()))

@@ -80,7 +80,8 @@ public final class ExistingTopicCheck {
             return refuseId(null);
         }
         if (topic.partitions().size() < destination.partitions()) {
-            Notice counts = StatusCode.PARTITIONS_REMOVED.of(topic.partitions().size(), destination.partitions());
+            Notice counts = StatusCode.PARTITIONS_REMOVED.of(
+                    "source", topic.partitions().size(), "destination", destination.partitions());
             return completedFuture(TopicResult.of(topic.name(), Errors.INVALID_REQUEST, counts));
         }
         return source.mirrors().positions(List.of(destination.topicId())).thenCompose(response -> {
@@ -138,7 +139,7 @@ public final class ExistingTopicCheck {
         Notice cause = origins.isOtherSource(destination.mirror())
                 ? StatusCode.TOPIC_NAME_TAKEN.of().with("origin", origins.describe(destination))
                 : StatusCode.TOPIC_ID_DIFFERS
-                        .of(destination.topicId(), topic.topicId())
+                        .of("id", destination.topicId(), "sourceId", topic.topicId())
                         .with("reason", reason);
         return completedFuture(TopicResult.of(topic.name(), Errors.INCONSISTENT_TOPIC_ID, cause));
     }
@@ -157,13 +158,15 @@ public final class ExistingTopicCheck {
     private CompletableFuture<TopicResult> decide(TruncationPreview preview) {
         List<Notice> causes = new ArrayList<>();
         if (!preview.diverged().isEmpty()) {
-            causes.add(StatusCode.START_WOULD_TRUNCATE.of(describe(preview.diverged(), "may not exist on the source")));
+            causes.add(StatusCode.START_WOULD_TRUNCATE.of(
+                    "offsets", describe(preview.diverged(), "may not exist on the source")));
         }
         if (!preview.unrelated().isEmpty()) {
-            causes.add(StatusCode.START_UNALIGNED.of(describe(preview.unrelated(), "have no alignment position")));
+            causes.add(StatusCode.START_UNALIGNED.of(
+                    "offsets", describe(preview.unrelated(), "have no alignment position")));
         }
         if (!preview.problems().isEmpty()) {
-            causes.add(StatusCode.START_NOT_COMPARED.of(String.join("; ", preview.problems())));
+            causes.add(StatusCode.START_NOT_COMPARED.of("reason", String.join("; ", preview.problems())));
         }
         if (causes.isEmpty()) {
             return adopt(preview);
@@ -185,8 +188,11 @@ public final class ExistingTopicCheck {
                     .map(each -> "[" + each.from() + ", " + each.end() + ") of partition " + each.partition())
                     .toList();
             notices.add(StatusCode.RESTORE_TRUNCATES.of(
+                    "offsets",
                     offsets,
+                    "action",
                     mirror.config().salvage() ? "salvaged and truncated" : "truncated without salvage",
+                    "ranges",
                     Texts.some(ranges)));
         }
         for (TruncationPreview.RecopyReason reason : TruncationPreview.RecopyReason.values()) {
@@ -197,17 +203,24 @@ public final class ExistingTopicCheck {
                     .map(Object::toString)
                     .toList());
             if (!partitions.isEmpty() && reason == TruncationPreview.RecopyReason.HELD) {
-                notices.add(StatusCode.RESTORE_SKIPS_RECOPY.of(partitions));
+                notices.add(StatusCode.RESTORE_SKIPS_RECOPY.of("partitions", partitions));
             } else if (!partitions.isEmpty() && reason == TruncationPreview.RecopyReason.REPLACED) {
-                notices.add(StatusCode.RESTORE_MISSES_VALUES.of(partitions));
+                notices.add(StatusCode.RESTORE_MISSES_VALUES.of("partitions", partitions));
             } else if (!partitions.isEmpty() && reason == TruncationPreview.RecopyReason.LOST) {
-                notices.add(StatusCode.RESTORE_MISSES_RECORDS.of(partitions));
+                notices.add(StatusCode.RESTORE_MISSES_RECORDS.of("partitions", partitions));
             } else if (!partitions.isEmpty()) {
                 notices.add(
                         restores
-                                ? StatusCode.RESTORE_RECOPIES.of(partitions, reason.text())
+                                ? StatusCode.RESTORE_RECOPIES.of("partitions", partitions, "reason", reason.text())
                                 : StatusCode.START_KEEPS_GAPS.of(
-                                        partitions, reason.text(), mirror.name(), topic.name()));
+                                        "partitions",
+                                        partitions,
+                                        "reason",
+                                        reason.text(),
+                                        "mirror",
+                                        mirror.name(),
+                                        "topic",
+                                        topic.name()));
             }
         }
         return notices;

@@ -54,7 +54,7 @@ public record LaterTopics(MirrorContext mirror) {
                 .sorted()
                 .map(CommandText::onlyMatching)
                 .collect(Collectors.joining(","));
-        Notice notice = StatusCode.LATER_TOPICS_UNDECIDED.of(TopicSelector.ALL);
+        Notice notice = StatusCode.LATER_TOPICS_UNDECIDED.of("pattern", TopicSelector.ALL);
         return sourceTopics.isEmpty() || exclude.length() > EXCLUDE_CHARACTERS_MAX
                 ? notice.with("pattern", null)
                 : notice.with("others", exclude.isEmpty() ? null : exclude);

@@ -227,7 +227,7 @@ public final class TopicStarter {
         if (unprefixed.isPresent()) {
             refused.add(unprefixed.get());
         } else if (rule != null) {
-            refused.add(TopicResult.of(name, Errors.INVALID_REQUEST, StatusCode.EXCLUDED_BY_RULE.of(rule)));
+            refused.add(TopicResult.of(name, Errors.INVALID_REQUEST, StatusCode.EXCLUDED_BY_RULE.of("rule", rule)));
         } else if ((topic == null || topic.errorCode() == Errors.UNKNOWN_TOPIC_OR_PARTITION.code())
                 && mirror.cluster()
                         .topic(name)
@@ -457,7 +457,8 @@ public final class TopicStarter {
             return completedFuture(
                     permits.contains(Permit.RECOPY)
                             ? TopicResults.invalidState(
-                                    topic.name(), StatusCode.ALREADY_MIRRORED.of(mirror.name(), topic.name()))
+                                    topic.name(),
+                                    StatusCode.ALREADY_MIRRORED.of("mirror", mirror.name(), "topic", topic.name()))
                             : new TopicResult(
                                     topic.name(),
                                     (short) 0,
@@ -495,7 +496,7 @@ public final class TopicStarter {
                     topic.name(),
                     Errors.INCONSISTENT_TOPIC_ID,
                     StatusCode.TOPIC_ID_TAKEN
-                            .of(holder.get())
+                            .of("name", holder.get())
                             .with("sourceName", source.prefix().strip(topic.name()))));
         }
         Optional<Refused> problem = mirror.cluster().creationProblem(topic.name(), epochs.size());

@@ -55,7 +55,8 @@ final class UnmirroredTopics {
         Notice cause = result.causes().stream()
                 .filter(UnmirroredTopics::lacksHeap)
                 .findFirst()
-                .orElseGet(() -> StatusCode.TOPIC_NOT_STARTED.of(result.errorMessage()));
+                .orElseGet(() -> StatusCode.TOPIC_REFUSED.of(
+                        "reason", "mirroring could not be started: " + result.errorMessage()));
         if (cause.equals(shortage)) {
             failed.put(result.topic(), cause);
         } else {
@@ -96,19 +97,25 @@ final class UnmirroredTopics {
     List<Notice> notes() {
         List<Notice> notes = new ArrayList<>();
         if (!occupied.isEmpty()) {
-            notes.add(StatusCode.TOPIC_NAMES_TAKEN.of(Printable.list(occupied, topic -> topic, NAMED_MAX)));
+            notes.add(StatusCode.TOPIC_NAMES_TAKEN.of("topics", Printable.list(occupied, topic -> topic, NAMED_MAX)));
         }
         Map<Boolean, List<String>> lackHeap =
                 failed.keySet().stream().collect(Collectors.partitioningBy(topic -> lacksHeap(failed.get(topic))));
         if (!lackHeap.get(true).isEmpty()) {
-            notes.add(StatusCode.TOPICS_NOT_MIRRORED.of(Printable.list(lackHeap.get(true), topic -> topic, NAMED_MAX)));
+            notes.add(StatusCode.MIRROR_NOTE.of(
+                    "reason",
+                    "not mirrored, or only partially: "
+                            + Printable.list(lackHeap.get(true), topic -> topic, NAMED_MAX)));
             notes.add(shortage);
         }
         if (!lackHeap.get(false).isEmpty()) {
-            notes.add(StatusCode.TOPICS_NOT_MIRRORED.of(Printable.list(
-                    lackHeap.get(false),
-                    topic -> topic + " (" + failed.get(topic).text() + ")",
-                    NAMED_MAX)));
+            notes.add(StatusCode.MIRROR_NOTE.of(
+                    "reason",
+                    "not mirrored, or only partially: "
+                            + Printable.list(
+                                    lackHeap.get(false),
+                                    topic -> topic + " (" + failed.get(topic).text() + ")",
+                                    NAMED_MAX)));
         }
         return notes;
     }

@@ -21,8 +21,8 @@ public final class VendorTopics {
     private static final TopicSelector INTERNAL = TopicSelector.of(INTERNAL_PATTERNS, List.of());
     private static final String CONNECT_OFFSETS = "__amazon_msk_connect_offsets";
 
-    static final Notice ADVICE =
-            StatusCode.VENDOR_TOPICS.of(TopicSelector.EXCLUDE_DEFAULT + "," + String.join(",", INTERNAL_PATTERNS));
+    static final Notice ADVICE = StatusCode.VENDOR_TOPICS.of(
+            "patterns", TopicSelector.EXCLUDE_DEFAULT + "," + String.join(",", INTERNAL_PATTERNS));
 
     private VendorTopics() {}
 
@@ -42,6 +42,6 @@ public final class VendorTopics {
         // With a prefix, no filter can select them.
         return excluded.isEmpty() || !config.prefix().isEmpty()
                 ? Optional.empty()
-                : Optional.of(StatusCode.CONNECT_OFFSETS_EXCLUDED.of(Texts.some(excluded)));
+                : Optional.of(StatusCode.CONNECT_OFFSETS_EXCLUDED.of("topics", Texts.some(excluded)));
     }
 }

@@ -17,8 +17,8 @@ import io.kagami.protocol.status.StatusCode;
 
 /** What each command does in each role. Commands, their dry runs, discovery, {@code apply} and the metadata all ask this class. */
 public final class RoleRules {
-    private static final String ENDING = "the push is ending";
-    private static final String DECIDED = "it is not mirrored again yet";
+    private static final String ENDING = "the copy to the target is ending";
+    private static final String DECIDED = "the switch is decided, but not complete";
 
     private RoleRules() {}
 
@@ -57,7 +57,7 @@ public final class RoleRules {
                 switch (role.refill()) {
                     case NONE -> PROCEED;
                     case RESTORE -> needsForce(StatusCode.RESTORE_PENDING.of());
-                    case RECOPY -> needsForce(StatusCode.STOP_OF_RECOPY.of(mirror));
+                    case RECOPY -> needsForce(StatusCode.STOP_OF_RECOPY.of("mirror", mirror));
                     case COPY_BACK -> needsForce(StatusCode.STOP_OF_COPY_BACK.of());
                 };
             case DRAIN ->
@@ -67,13 +67,13 @@ public final class RoleRules {
             case FORWARD ->
                 role.paused()
                         ? refused(StatusCode.FORWARD_UNAVAILABLE.of(
-                                StatusCode.TOPIC_PAUSED.of().cause()))
+                                "reason", StatusCode.TOPIC_PAUSED.of().cause()))
                         : PROCEED;
             case FORWARD_OFF -> UNCHANGED;
             case PUSH -> refused(StatusCode.PUSH_OF_READ_ONLY.of());
             case PUSH_OFF -> refused(StatusCode.NOT_PUSHED.of());
             case HANDOVER -> role.trigger() == Trigger.HANDOVER ? UNCHANGED : refused(StatusCode.NOT_PUSHED.of());
-            case DELETE_OR_GROW, DELETE_MIRROR -> refused(StatusCode.TOPIC_MIRRORED.of(mirror));
+            case DELETE_OR_GROW, DELETE_MIRROR -> refused(StatusCode.TOPIC_MIRRORED.of("mirror", mirror));
         };
     }
 
@@ -99,23 +99,23 @@ public final class RoleRules {
         if (role.isPushedBy(mirror) && command != Command.DELETE_OR_GROW) {
             Verdict pushed = decide(role.target(), command, mirror);
             return command == Command.HANDOVER && !pushed.isRefused()
-                    ? refused(StatusCode.HANDOVER_OF_RELAYED.of(role.mirror()))
+                    ? refused(StatusCode.HANDOVER_OF_RELAYED.of("mirror", role.mirror()))
                     : pushed;
         }
         Verdict mirrored = decide(role.source(), command, mirror);
         return switch (command) {
-            case PUSH -> refused(StatusCode.TOPIC_PUSHED.of(role.pusher()));
+            case PUSH -> refused(StatusCode.TOPIC_PUSHED.of("mirror", role.pusher()));
             case RESTORE, RECOPY, FORWARD ->
-                mirrored.isRefused() ? mirrored : refused(StatusCode.TOPIC_PUSHED.of(role.pusher()));
+                mirrored.isRefused() ? mirrored : refused(StatusCode.TOPIC_PUSHED.of("mirror", role.pusher()));
             default -> mirrored;
         };
     }
 
     private static Verdict inOtherMirror(TopicRole role, Command command, String mirror) {
         return switch (command) {
-            case START -> refused(StatusCode.TOPIC_IN_OTHER_MIRROR.of(role.mirror()));
+            case START -> refused(StatusCode.TOPIC_IN_OTHER_MIRROR.of("mirror", role.mirror()));
             case PUSH -> refused(StatusCode.PUSH_OF_READ_ONLY.of());
-            case DELETE_OR_GROW -> refused(StatusCode.TOPIC_MIRRORED.of(role.mirror()));
+            case DELETE_OR_GROW -> refused(StatusCode.TOPIC_MIRRORED.of("mirror", role.mirror()));
             default -> withoutMirroring(role, command, mirror);
         };
     }
@@ -125,7 +125,8 @@ public final class RoleRules {
             return inOtherMirror(role, command, mirror);
         }
         return switch (command) {
-            case START, RESTORE, DELETE_OR_GROW, DELETE_MIRROR -> refused(StatusCode.TOPIC_STOPPING.of(role.mirror()));
+            case START, RESTORE, DELETE_OR_GROW, DELETE_MIRROR ->
+                refused(StatusCode.TOPIC_STOPPING.of("mirror", role.mirror()));
             case PUSH -> refused(StatusCode.PUSH_OF_READ_ONLY.of());
             default -> withoutMirroring(role, command, mirror);
         };
@@ -139,7 +140,7 @@ public final class RoleRules {
 
     /** For a topic that this mirror neither mirrors nor pushes. */
     private static Verdict withoutMirroring(TopicRole role, Command command, String mirror) {
-        Verdict foreign = refused(StatusCode.TOPIC_NOT_IN_MIRROR.of(mirror));
+        Verdict foreign = refused(StatusCode.TOPIC_NOT_IN_MIRROR.of("mirror", mirror));
         boolean own = role.isStopped() && role.mirror().equals(mirror);
         return switch (command) {
             case START, PUSH, DELETE_OR_GROW, DELETE_MIRROR -> PROCEED;
@@ -156,7 +157,7 @@ public final class RoleRules {
         if (!role.isPushedBy(mirror)) {
             return besidePush(role, command, mirror);
         }
-        Verdict unlessEnding = role.ending() ? refused(StatusCode.PUSH_PENDING.of(ENDING)) : PROCEED;
+        Verdict unlessEnding = role.ending() ? refused(StatusCode.PUSH_PENDING.of("reason", ENDING)) : PROCEED;
         return switch (command) {
             case PAUSE -> role.paused() && !role.ending() ? UNCHANGED : unlessEnding;
             case RESUME -> !role.paused() && !role.ending() ? UNCHANGED : unlessEnding;
@@ -167,7 +168,7 @@ public final class RoleRules {
                 role.ending()
                         ? refused(StatusCode.NOT_PUSHED.of())
                         : role.paused() ? refused(StatusCode.TOPIC_PAUSED.of()) : PROCEED;
-            case FORWARD, FORWARD_OFF, DELETE_MIRROR -> refused(StatusCode.TOPIC_PUSHED.of(mirror));
+            case FORWARD, FORWARD_OFF, DELETE_MIRROR -> refused(StatusCode.TOPIC_PUSHED.of("mirror", mirror));
             default -> besidePush(role, command, mirror);
         };
     }
@@ -176,13 +177,13 @@ public final class RoleRules {
     private static Verdict besidePush(TopicRole role, Command command, String mirror) {
         Verdict writable = withoutMirroring(role, command, mirror);
         return writable.proceeds() && command != Command.DELETE_MIRROR
-                ? refused(StatusCode.TOPIC_PUSHED.of(role.pusher()))
+                ? refused(StatusCode.TOPIC_PUSHED.of("mirror", role.pusher()))
                 : writable;
     }
 
     private static Verdict duringHandover(HandingOver role, Command command, String mirror) {
-        Verdict pending =
-                refused(role.decided() ? StatusCode.HANDOVER_PENDING.of(DECIDED) : StatusCode.HANDOVER_RUNNING.of());
+        Verdict pending = refused(
+                role.decided() ? StatusCode.HANDOVER_PENDING.of("reason", DECIDED) : StatusCode.HANDOVER_RUNNING.of());
         if (command == Command.FAILOVER || command == Command.DRAIN) {
             // The topic is stopped, but not writable.
             return mirror.equals(role.mirror()) ? pending : besidePush(role, command, mirror);
@@ -197,7 +198,7 @@ public final class RoleRules {
             case PUSH_OFF -> needsForce(pending.cause());
             // A new coordinator continues an undecided handover.
             case HANDOVER -> role.decided() ? UNCHANGED : PROCEED;
-            case FORWARD, FORWARD_OFF, DELETE_MIRROR -> refused(StatusCode.TOPIC_PUSHED.of(mirror));
+            case FORWARD, FORWARD_OFF, DELETE_MIRROR -> refused(StatusCode.TOPIC_PUSHED.of("mirror", mirror));
             default -> besidePush(role, command, mirror);
         };
     }

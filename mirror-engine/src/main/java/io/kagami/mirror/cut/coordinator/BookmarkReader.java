@@ -116,7 +116,7 @@ final class BookmarkReader {
 
     private static void requireRecords(PartitionName at, boolean present) {
         if (!present) {
-            throw new Halt(StatusCode.CUT_RECORDS_MISSED.of(InternalBatches.name(at)));
+            throw new Halt(StatusCode.CUT_RECORDS_MISSED.of("partition", InternalBatches.name(at)));
         }
     }
 

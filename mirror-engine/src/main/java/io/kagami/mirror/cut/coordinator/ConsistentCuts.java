@@ -139,7 +139,7 @@ public final class ConsistentCuts {
         Optional<Notice> cause = keeper.entryObstacle(
                 outside.stream().filter(name -> !keeper.isGone(name)).toList());
         return Optional.of(StatusCode.CUT_INCOMPLETE
-                .of(Texts.some(outside))
+                .of("names", Texts.some(outside))
                 .with("reason", cause.map(Notice::text).orElse(null))
                 .causedBy(cause.stream().toList()));
     }
@@ -161,7 +161,7 @@ public final class ConsistentCuts {
             Function<CutReview, CompletionStage<T>> then) {
         pins++;
         CompletableFuture<CutReview> reviewed = reviewInTurn(topics, request, TURN_MS);
-        CutReview late = CutReview.refused(StatusCode.CUT_FAILED.of("a node does not respond"));
+        CutReview late = CutReview.refused(StatusCode.CUT_FAILED.of("reason", "a node does not respond"));
         return (request.forced() && request.byDefault()
                         ? flow.within(FORCED_REVIEW_MS + stored.rowCount() / ROWS_REVIEWED_PER_MS, reviewed, late)
                         : reviewed)
@@ -267,7 +267,8 @@ public final class ConsistentCuts {
         return topics.stream()
                         .flatMap(name -> mirror.cluster().topic(name).stream())
                         .anyMatch(CutSelection::isStoppingAtCut)
-                ? onMissed(StatusCode.CUT_ABANDONED.of())
+                ? onMissed(StatusCode.COMMAND_NOTE.of(
+                        "reason", "a forced failover without the cut ended the wait for the other partitions"))
                 : CompletableFuture.completedFuture(null);
     }
 
@@ -305,7 +306,7 @@ public final class ConsistentCuts {
                 .thenCompose(plans -> plans.keySet().stream()
                         .filter(id -> plans.get(id).commits() > 0)
                         .findFirst()
-                        .map(id -> onMissed(StatusCode.CUT_TOPICS_STOPPED.of(id.topic()))
+                        .map(id -> onMissed(StatusCode.CUT_TOPICS_STOPPED.of("names", id.topic()))
                                 .thenCompose(noted -> keeper.onSpent(id)))
                         .orElseGet(() -> CompletableFuture.completedFuture(null)));
     }
@@ -352,7 +353,7 @@ public final class ConsistentCuts {
                     && !topic.role().lastStop().isUndo();
             return failedOver && canTear(topic) ? List.of(StatusCode.CUT_NOT_USED.of()) : List.of();
         } else if (isOmitted(topic)) {
-            return List.of(StatusCode.CUT_OMITS_TOPICS.of(topic.name()));
+            return List.of(StatusCode.CUT_OMITS_TOPICS.of("names", topic.name()));
         } else if (wasMissed(topic)) {
             String reason = stored.header()
                     .map(CutRows.Header::problem)
@@ -367,7 +368,7 @@ public final class ConsistentCuts {
         stored.header()
                 .map(CutRows.Header::groupsUnset)
                 .filter(names -> !names.isEmpty())
-                .ifPresent(names -> differences.add(StatusCode.CUT_GROUPS_UNSET.of(names)));
+                .ifPresent(names -> differences.add(StatusCode.CUT_GROUPS_UNSET.of("groups", names)));
         return List.copyOf(differences);
     }
 

@@ -211,7 +211,7 @@ final class CutKeeper {
                 .toList();
         if (!copies.isEmpty()) {
             invalidateIf(!stored.isEmpty());
-            throw new Halt(StatusCode.CUT_SOURCE_IS_MIRROR.of(Texts.named(copies, Printable::of)));
+            throw new Halt(StatusCode.CUT_SOURCE_IS_MIRROR.of("names", Texts.named(copies, Printable::of)));
         }
         return state instanceof Tracking tracking ? advance(tracking.session(), topics) : start();
     }
@@ -219,7 +219,7 @@ final class CutKeeper {
     /** Why these topics of the mirror can have no cut, whatever the source does. */
     static Optional<Notice> impossibility(MirrorContext mirror, List<LocalTopic> topics) {
         if (!mirror.config().prefix().isEmpty()) {
-            return Optional.of(StatusCode.CUT_DISABLED.of("it has topics.prefix"));
+            return Optional.of(StatusCode.CUT_DISABLED.of("reason", "it has topics.prefix"));
         }
         List<String> names = topics.stream()
                 .filter(LocalTopic::isForwarded)
@@ -270,7 +270,7 @@ final class CutKeeper {
     private void requireShown(CutScope.Topic internal) {
         if (internal.isMissing() && hidden.contains(internal.name())) {
             invalidateIf(!stored.isEmpty());
-            throw new Halt(StatusCode.CUT_TOPIC_HIDDEN.of(internal.name()));
+            throw new Halt(StatusCode.CUT_TOPIC_HIDDEN.of("name", internal.name()));
         }
     }
 
@@ -288,7 +288,7 @@ final class CutKeeper {
                     return CompletableFuture.failedFuture(failure);
                 })
                 .thenCompose(unread -> store(current).thenRun(() -> {
-                    failed = unread.map(failure -> StatusCode.CUT_FAILED.of(Texts.reason(failure)))
+                    failed = unread.map(failure -> StatusCode.CUT_FAILED.of("reason", Texts.reason(failure)))
                             .orElse(null);
                     partitions = current.partitions();
                     awaitAbsent(current);
@@ -312,7 +312,7 @@ final class CutKeeper {
     private void onTruncations(MirrorPartition id, Cuts truncations) {
         if (stored.partition(id).filter(cut -> !cut.survives(truncations)).isPresent()) {
             state = state.invalid();
-            lost = StatusCode.CUT_LOG_TRUNCATED.of(id);
+            lost = StatusCode.CUT_LOG_TRUNCATED.of("partition", id);
         }
     }
 
@@ -393,7 +393,7 @@ final class CutKeeper {
             return ROUND_MS;
         }
         if (!(failure instanceof Halt halt)) {
-            failed = StatusCode.CUT_FAILED.of(Texts.reason(failure));
+            failed = StatusCode.CUT_FAILED.of("reason", Texts.reason(failure));
             return 2 * roundMs();
         }
         if (halted == null || !halted.code().equals(halt.notice().code())) {
@@ -541,7 +541,7 @@ final class CutKeeper {
                 if (!deleted) {
                     throw usedByFailover();
                 }
-                lost = reason.of(id);
+                lost = reason.about(id);
             });
         });
     }

@@ -219,7 +219,8 @@ final class CutMembers {
         return source.metadata(names(locals, Set.of())).thenCompose(metadata -> {
             for (LocalTopic topic : locals) {
                 if (!tracked.isOutside(topic.name()) && hasGrown(topic)) {
-                    throw new Halt(StatusCode.CUT_WAITS_FOR_TOPICS.of(topic.name() + "-" + topic.partitions()));
+                    throw new Halt(
+                            StatusCode.CUT_WAITS_FOR_TOPICS.of("partitions", topic.name() + "-" + topic.partitions()));
                 }
             }
             return listTopics().thenRun(() -> apply(locals, metadata));
@@ -252,7 +253,8 @@ final class CutMembers {
         return source.metadata(names(topics, others)).thenCompose(metadata -> {
             if (!CutScope.Topic.internal(metadata, offsets.name()).equals(offsets)
                     || !CutScope.Topic.internal(metadata, states.name()).equals(states)) {
-                throw new Halt(StatusCode.CUT_FAILED.of("the internal topics have changed, so the proof begins again"));
+                throw new Halt(StatusCode.CUT_FAILED.of(
+                        "reason", "the internal topics have changed, so the proof begins again"));
             }
             return listTopics().thenRun(() -> {
                 expireMissed(metadata);

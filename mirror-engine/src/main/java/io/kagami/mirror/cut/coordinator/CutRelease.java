@@ -144,6 +144,7 @@ final class CutRelease {
 
     private Notice notReached() {
         return StatusCode.CUT_NOT_REACHED.of(
+                "partitions",
                 Texts.some(missing().stream().map(MirrorPartition::toString).toList()));
     }
 
@@ -180,9 +181,9 @@ final class CutRelease {
                             .toList();
                     return stored.update(header -> overdue.isEmpty()
                             ? header
-                            : header.missed(StatusCode.CUT_WAIT_ENDED
-                                    .of(Texts.some(overdue))
-                                    .cause()));
+                            : header.missed(
+                                    "the other partitions were released because these were unavailable for a minute: "
+                                            + Texts.some(overdue)));
                 })
                 .whenComplete((done, failure) -> {
                     inspecting = false;
@@ -259,7 +260,7 @@ final class CutRelease {
                     } else {
                         offsetsFailure = Causes.of(failure) instanceof Halt halt
                                 ? halt.notice()
-                                : StatusCode.CUT_OFFSETS_FAILED.of(Texts.reason(failure));
+                                : StatusCode.CUT_OFFSETS_FAILED.of("reason", Texts.reason(failure));
                         Refused refused = new Refused(Errors.COORDINATOR_NOT_AVAILABLE.code(), offsetsFailure.cause());
                         requests.forEach(request -> request.completeExceptionally(refused));
                     }

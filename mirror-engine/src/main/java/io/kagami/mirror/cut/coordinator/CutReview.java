@@ -44,7 +44,7 @@ public record CutReview(
                         || ageMs - silentMs <= CutHold.READ_DELAY_MS_MAX
                         || sum(plans.keySet(), CutPlan::commits) == 0
                 ? Optional.empty()
-                : Optional.of(StatusCode.CUT_STATE_AHEAD.of(Texts.named(running, Printable::of)));
+                : Optional.of(StatusCode.CUT_STATE_AHEAD.of("groups", Texts.named(running, Printable::of)));
     }
 
     private long sum(String topic, ToLongFunction<CutPlan> figure) {
@@ -63,10 +63,15 @@ public record CutReview(
     public Notice forecast(String topic) {
         return StatusCode.CUT_FORECAST
                 .of(
+                        "age",
                         LossText.durationRoundedUp(ageMs),
+                        "commits",
                         sum(topic, CutPlan::commits),
+                        "offsets",
                         sum(topic, CutPlan::offsets),
+                        "bytes",
                         sum(topic, CutPlan::bytes),
+                        "plainRecords",
                         sum(topic, CutPlan::plainRecords))
                 .with("ageMs", ageMs)
                 .with("lostCommits", sum(topic, this::lostCommits));
@@ -86,6 +91,12 @@ public record CutReview(
         long plainRecords = sum(topics, CutPlan::plainRecords);
         return commits + plainRecords == 0
                 ? Optional.empty()
-                : Optional.of(StatusCode.CUT_LOSES.of(plainRecords, commits, sum(topics, this::lostCommits)));
+                : Optional.of(StatusCode.CUT_LOSES.of(
+                        "plainRecords",
+                        plainRecords,
+                        "commits",
+                        commits,
+                        "lostCommits",
+                        sum(topics, this::lostCommits)));
     }
 }

@@ -43,6 +43,7 @@ record CutReviewer(
     Optional<Notice> refusal(List<LocalTopic> topics) {
         if (!mirror.keepsCut()) {
             return Optional.of(StatusCode.CUT_DISABLED.of(
+                    "reason",
                     mirror.config().cutPolicy() == CutPolicy.NEVER
                             ? "failover.mode or failover.consistent turns it off"
                             : "it has copied no transaction"));
@@ -150,7 +151,7 @@ record CutReviewer(
         }
         Optional.ofNullable(groups.problem()).ifPresent(warnings::add);
         if (!groups.unset().isEmpty()) {
-            warnings.add(StatusCode.CUT_GROUPS_UNSET.of(groups.unset()));
+            warnings.add(StatusCode.CUT_GROUPS_UNSET.of("groups", groups.unset()));
         }
         return warnings;
     }
@@ -214,7 +215,7 @@ record CutReviewer(
                 if (kept != null
                         && kept.offset() >= cut.partition(i).startOffset()
                         && kept.offset() < logs.get(i).startOffset()) {
-                    return Optional.of(StatusCode.CUT_LOG_CLEANED.of(group.topic() + "-" + i));
+                    return Optional.of(StatusCode.CUT_LOG_CLEANED.of("partition", group.topic() + "-" + i));
                 }
             }
         }
@@ -241,7 +242,10 @@ record CutReviewer(
                     .thenApply(losers -> losers.isEmpty()
                             ? Optional.empty()
                             : Optional.of(StatusCode.CUT_WOULD_BE_SPENT.of(
-                                    Texts.some(CutSelection.names(shared)), Texts.some(CutSelection.names(losers)))));
+                                    "names",
+                                    Texts.some(CutSelection.names(shared)),
+                                    "others",
+                                    Texts.some(CutSelection.names(losers)))));
         });
     }
 

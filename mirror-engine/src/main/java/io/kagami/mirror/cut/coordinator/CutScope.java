@@ -32,7 +32,7 @@ record CutScope(List<Topic> topics, NewTopics newTopics, List<String> missed, Li
         static Topic internal(ClusterMetadata metadata, String name) {
             ClusterMetadata.Topic found = metadata.topics().get(name);
             if (found != null && found.errorCode() == Errors.TOPIC_AUTHORIZATION_FAILED.code()) {
-                throw new Halt(StatusCode.CUT_DENIED.of(name));
+                throw new Halt(StatusCode.CUT_DENIED.of("name", name));
             } else if (found == null || found.partitions().isEmpty()) {
                 return new Topic(name, Uuid.ZERO_UUID, 0, 0);
             }

@@ -131,9 +131,11 @@ final class CutSession {
         this.tracker = members.tracker();
         this.groupFilter = CutKeeper.groupFilter(mirror.config().filters());
         this.sourceLogs = new SourceLogs(mirror, source);
-        this.entries = new TopicEntries(mirror, members, sourceLogs, (partitions, receiver) -> sendHolds
-                .get()
-                .thenCompose(held -> readGroups(partitions, receiver)));
+        this.entries = new TopicEntries(
+                mirror,
+                members,
+                sourceLogs,
+                (partitions, receiver) -> sendHolds.get().thenCompose(held -> readGroups(partitions, receiver)));
     }
 
     CutMembers members() {
@@ -264,7 +266,7 @@ final class CutSession {
 
     private static void requireNone(Collection<String> deniedGroups) {
         if (!deniedGroups.isEmpty()) {
-            throw new Halt(StatusCode.CUT_GROUPS_DENIED.of(Texts.named(deniedGroups, Printable::of)));
+            throw new Halt(StatusCode.CUT_GROUPS_DENIED.of("groups", Texts.named(deniedGroups, Printable::of)));
         }
     }
 
@@ -322,7 +324,7 @@ final class CutSession {
     /** A missing internal topic counts as empty, until something shows that it is in use. If the source has just created it, the next session finds it. */
     private Halt hidden(CutScope.Topic internal) {
         hiddenTopic = internal.name();
-        return new Halt(StatusCode.CUT_TOPIC_HIDDEN.of(internal.name()));
+        return new Halt(StatusCode.CUT_TOPIC_HIDDEN.of("name", internal.name()));
     }
 
     private void requirePresent(CutScope.Topic internal, boolean used) {
@@ -414,9 +416,9 @@ final class CutSession {
         if (cause instanceof SourceLogs.Unreadable unreadable) {
             PartitionName at = unreadable.partition();
             if (unreadable.error() == Errors.TOPIC_AUTHORIZATION_FAILED) {
-                return new Halt(StatusCode.CUT_DENIED.of(at.topic()));
+                return new Halt(StatusCode.CUT_DENIED.of("name", at.topic()));
             } else if (unreadable.error() == Errors.OFFSET_OUT_OF_RANGE) {
-                return new Halt(StatusCode.CUT_RECORDS_MISSED.of(InternalBatches.name(at)));
+                return new Halt(StatusCode.CUT_RECORDS_MISSED.of("partition", InternalBatches.name(at)));
             }
         }
         return cause;
@@ -445,7 +447,7 @@ final class CutSession {
     }
 
     private static Notice notice(CutObstacle obstacle) {
-        return obstacle.code().of(Texts.named(obstacle.names(), Printable::of));
+        return obstacle.code().about(Texts.named(obstacle.names(), Printable::of));
     }
 
     private CompletableFuture<Map<PartitionName, Offset>> list(List<PartitionName> some, OffsetQuery query) {
@@ -456,26 +458,28 @@ final class CutSession {
         long readAtMs = mirror.executor().elapsedMs();
         List<PartitionName> states = tracker.counts() ? members.states().all() : List.of();
         OffsetQuery query = OffsetQuery.HIGH_WATERMARK;
-        return list(states, query).thenCompose(before -> sourceLogs
-                .list(List.of(states, logs().listed(), states), query, this::isOptional)
-                .thenCompose(inner -> list(states, query).thenApply(after -> {
-                    Map<PartitionName, SourceEnds.End> ends =
-                            new HashMap<>(2 * inner.get(1).size());
-                    inner.get(1).forEach((at, end) -> ends.put(at, new SourceEnds.End(end.broker(), end.offset())));
-                    Map<Integer, SourceEnds.Bracket> brackets = new HashMap<>();
-                    for (PartitionName at : states) {
-                        Offset justBefore = inner.get(0).get(at);
-                        brackets.put(
-                                at.partition(),
-                                new SourceEnds.Bracket(
-                                        justBefore.broker(),
-                                        before.get(at).offset(),
-                                        justBefore.offset(),
-                                        inner.get(2).get(at).offset(),
-                                        after.get(at).offset()));
-                    }
-                    return new SourceEnds(readAtMs, ends, brackets);
-                })));
+        return list(states, query)
+                .thenCompose(before -> sourceLogs
+                        .list(List.of(states, logs().listed(), states), query, this::isOptional)
+                        .thenCompose(inner -> list(states, query).thenApply(after -> {
+                            Map<PartitionName, SourceEnds.End> ends =
+                                    new HashMap<>(2 * inner.get(1).size());
+                            inner.get(1)
+                                    .forEach((at, end) -> ends.put(at, new SourceEnds.End(end.broker(), end.offset())));
+                            Map<Integer, SourceEnds.Bracket> brackets = new HashMap<>();
+                            for (PartitionName at : states) {
+                                Offset justBefore = inner.get(0).get(at);
+                                brackets.put(
+                                        at.partition(),
+                                        new SourceEnds.Bracket(
+                                                justBefore.broker(),
+                                                before.get(at).offset(),
+                                                justBefore.offset(),
+                                                inner.get(2).get(at).offset(),
+                                                after.get(at).offset()));
+                            }
+                            return new SourceEnds(readAtMs, ends, brackets);
+                        })));
     }
 
     private boolean isOptional(PartitionName at) {

@@ -30,7 +30,7 @@ final class InternalBatches {
         try {
             for (BatchView batch : RecordBatches.of(batches)) {
                 if (batch.baseOffset() != next || PieceScan.lacksRecords(batch.bytes(), 0, next) || !batch.valid()) {
-                    throw new Halt(StatusCode.CUT_RECORDS_MISSED.of(name(at)));
+                    throw new Halt(StatusCode.CUT_RECORDS_MISSED.of("partition", name(at)));
                 }
                 reader.accept(batch);
                 next = batch.lastOffset() + 1;
@@ -38,7 +38,8 @@ final class InternalBatches {
         } catch (Halt e) {
             throw e;
         } catch (RuntimeException e) {
-            throw new Halt(StatusCode.CUT_RECORD_UNKNOWN.of(next, name(at), Texts.reason(e)));
+            throw new Halt(
+                    StatusCode.CUT_RECORD_UNKNOWN.of("offset", next, "partition", name(at), "reason", Texts.reason(e)));
         }
         return next;
     }
@@ -57,15 +58,19 @@ final class InternalBatches {
     static SortedMap<Long, OffsetRecord> offsets(InternalRecords codec, BatchView batch) {
         SortedMap<Long, OffsetRecord> records = new TreeMap<>();
         if (!batch.control()) {
-            batch.forEach(INFLATED_BYTES_MAX, each -> codec.offset(each.key(), each.value())
-                    .ifPresent(offset -> records.put(each.offset(), offset)));
+            batch.forEach(
+                    INFLATED_BYTES_MAX,
+                    each -> codec.offset(each.key(), each.value())
+                            .ifPresent(offset -> records.put(each.offset(), offset)));
         }
         return records;
     }
 
     /** @param receiver also gets the record's offset */
     static void states(InternalRecords codec, BatchView batch, ObjLongConsumer<StateRecord> receiver) {
-        batch.forEach(INFLATED_BYTES_MAX, each -> codec.state(each.key(), each.value())
-                .ifPresent(state -> receiver.accept(state, each.offset())));
+        batch.forEach(
+                INFLATED_BYTES_MAX,
+                each -> codec.state(each.key(), each.value())
+                        .ifPresent(state -> receiver.accept(state, each.offset())));
     }
 }

@@ -139,7 +139,7 @@ final class TopicEntries {
                     topics(names::contains).forEach(topic -> tracked.onPrepared(topic.name()));
                 },
                 failure -> {
-                    problem = StatusCode.CUT_FAILED.of(Texts.reason(failure));
+                    problem = StatusCode.CUT_FAILED.of("reason", Texts.reason(failure));
                     retryAtMs = mirror.executor().elapsedMs() + RETRY_MS;
                     finish = () -> due.addAll(names);
                 });

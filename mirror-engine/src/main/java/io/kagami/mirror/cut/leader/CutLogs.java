@@ -173,8 +173,8 @@ public final class CutLogs {
         List<MirrorPartition> ids = List.copyOf(cuts.keySet());
         return Tasks.all(ids.stream()
                         .map(id -> plan(id, cuts.get(id), -1)
-                                .exceptionally(failure ->
-                                        CutPlan.refused(StatusCode.CUT_LOG_UNREADABLE.of(id, Texts.reason(failure)))))
+                                .exceptionally(failure -> CutPlan.refused(StatusCode.CUT_LOG_UNREADABLE.of(
+                                        "partition", id, "reason", Texts.reason(failure)))))
                         .toList())
                 .thenApply(plans ->
                         IntStream.range(0, ids.size()).boxed().collect(Collectors.toMap(ids::get, plans::get)));
@@ -199,9 +199,9 @@ public final class CutLogs {
         // to drop.
         boolean empty = cut.endOffset() == 0;
         boolean compacted = Math.max(view.replacedTo(), view.removals().endOffset()) > cut.stableOffset();
-        CutPlan cleaned = CutPlan.refused(StatusCode.CUT_LOG_CLEANED.of(id));
+        CutPlan cleaned = CutPlan.refused(StatusCode.CUT_LOG_CLEANED.of("partition", id));
         if (!cut.survives(truncations(id)) || endOffset < cut.endOffset()) {
-            return CompletableFuture.completedFuture(CutPlan.refused(StatusCode.CUT_LOG_TRUNCATED.of(id)));
+            return CompletableFuture.completedFuture(CutPlan.refused(StatusCode.CUT_LOG_TRUNCATED.of("partition", id)));
         } else if (!empty && (compacted || view.startOffset() > cut.endOffset())) {
             return CompletableFuture.completedFuture(cleaned);
         }

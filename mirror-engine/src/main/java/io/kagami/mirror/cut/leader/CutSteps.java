@@ -68,8 +68,8 @@ public final class CutSteps {
         }
         return shared.events()
                 .cutOf(id)
-                .thenCompose(found ->
-                        found.map(this::truncate).orElseGet(() -> missed(StatusCode.CUT_OMITS_TOPICS.of(id.topic()))))
+                .thenCompose(found -> found.map(this::truncate)
+                        .orElseGet(() -> missed(StatusCode.CUT_OMITS_TOPICS.of("names", id.topic()))))
                 .thenCompose(done -> flow.on(shared.mirror().groups().fenceCommits(id)))
                 .thenRun(() -> due = false);
     }
@@ -99,7 +99,7 @@ public final class CutSteps {
                         return CompletableFuture.failedFuture(failure);
                     }
                     cut = null;
-                    return missed(StatusCode.TRUNCATION_FAILED.of(Texts.reason(failure)));
+                    return missed(StatusCode.TRUNCATION_FAILED.of("reason", Texts.reason(failure)));
                 });
     }
 

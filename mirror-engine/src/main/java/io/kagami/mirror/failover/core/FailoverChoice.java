@@ -95,8 +95,11 @@ public record FailoverChoice(Mode mode, Long offsetGap) {
                 ? Optional.empty()
                 : Optional.of(StatusCode.CUT_DISCARDS_MUCH
                         .of(
+                                "span",
                                 LossText.durationRoundedUp(spanMs),
+                                "plainRecords",
                                 plans.stream().mapToLong(CutPlan::plainRecords).sum(),
+                                "commits",
                                 plans.stream().mapToLong(CutPlan::commits).sum())
                         .with("spanMs", spanMs));
     }

@@ -142,7 +142,7 @@ public final class RestoreCommand implements Runnable, TopicStarter.Observer, St
     private void warnOfLeftOut(List<String> topics) {
         for (int from = 0; from < topics.size(); from += NAMES_PER_WARNING) {
             List<String> names = topics.subList(from, Math.min(topics.size(), from + NAMES_PER_WARNING));
-            operation.warn(StatusCode.RESTORE_LEAVES_OUT.of(String.join(", ", names)));
+            operation.warn(StatusCode.RESTORE_LEAVES_OUT.of("topics", String.join(", ", names)));
         }
     }
 
@@ -155,10 +155,14 @@ public final class RestoreCommand implements Runnable, TopicStarter.Observer, St
                 mirror.cluster()
                         .topic(topic)
                         .filter(local -> local.role().wasDrained())
-                        .ifPresent(drained -> unfinished.get(topic).add(StatusCode.RESTORE_OF_DRAINED.of()));
+                        .ifPresent(drained -> unfinished
+                                .get(topic)
+                                .add(StatusCode.COMMAND_NOTE.of(
+                                        "reason",
+                                        "the topic was drained, so its applications may have moved here for good")));
             } else {
                 operation.add(TopicResults.invalidState(
-                        topic, StatusCode.RESTORE_OF_ACTIVE.of(Texts.named(groups.active(), Printable::of))));
+                        topic, StatusCode.RESTORE_OF_ACTIVE.of("groups", Texts.named(groups.active(), Printable::of))));
             }
         });
         total = unfinished.size();

@@ -19,8 +19,8 @@ final class ActivePair {
 
     Optional<Notice> refusal(LocalTopic topic) {
         return paired
-                ? Optional.of(
-                        StatusCode.STOP_OF_PEER_COPY.of(mirror.config().prefix().strip(topic.name())))
+                ? Optional.of(StatusCode.STOP_OF_PEER_COPY.of(
+                        "original", mirror.config().prefix().strip(topic.name())))
                 : Optional.empty();
     }
 }

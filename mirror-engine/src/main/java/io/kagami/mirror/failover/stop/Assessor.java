@@ -221,7 +221,7 @@ public final class Assessor {
                         topics,
                         topic -> general.or(() -> StopRules.obstacle(statuses.of(topic)))
                                 .or(() -> unavailable(mirror.cluster().unavailablePartitions(topic)))
-                                .ifPresent(reason -> stalls.put(topic, StatusCode.STOP_BLOCKED.of(reason))))
+                                .ifPresent(reason -> stalls.put(topic, StatusCode.STOP_BLOCKED.of("reason", reason))))
                 .thenApply(searched -> stalls);
     }
 
@@ -243,7 +243,7 @@ public final class Assessor {
         differences.addAll(defects.differences(topic.name(), statuses));
         StartOffsets starts = LeftOutRanges.of(mirror, topic, statuses.of(topic.name()));
         if (!starts.isEmpty()) {
-            differences.add(StatusCode.RECORDS_LEFT_OUT.of(starts.summary(mirror.compacted(topic.name()))));
+            differences.add(StatusCode.RECORDS_LEFT_OUT.of("text", starts.summary(mirror.compacted(topic.name()))));
         }
         predecessor(topic.name()).ifPresent(differences::add);
         differences.addAll(notRestored(topic));
@@ -260,7 +260,7 @@ public final class Assessor {
         }
         int partitions = source.partitions(topic.name());
         if (partitions > topic.partitions()) {
-            differences.add(StatusCode.PARTITIONS_LEFT_OUT.of(partitions, topic.partitions()));
+            differences.add(StatusCode.PARTITIONS_LEFT_OUT.of("source", partitions, "destination", topic.partitions()));
         }
         return differences;
     }
@@ -289,7 +289,7 @@ public final class Assessor {
                 .toList();
         return partitions.isEmpty()
                 ? Optional.empty()
-                : Optional.of(StatusCode.HANDOVER_NOT_IN_POINT.of(Texts.some(partitions)));
+                : Optional.of(StatusCode.HANDOVER_NOT_IN_POINT.of("partitions", Texts.some(partitions)));
     }
 
     /** The handed-over records that the stop has not restored, or that a stop now could not. */
@@ -309,7 +309,9 @@ public final class Assessor {
                                 + copy.holders() + ")")
                         .stream())
                 .toList();
-        return partitions.isEmpty() ? List.of() : List.of(StatusCode.HANDOVER_NOT_RESTORED.of(Texts.some(partitions)));
+        return partitions.isEmpty()
+                ? List.of()
+                : List.of(StatusCode.HANDOVER_NOT_RESTORED.of("partitions", Texts.some(partitions)));
     }
 
     /** The age of the oldest offsets that the topics' groups get in the stored failover; -1 if it is unknown, null if there is no topic or no group is selected. */

@@ -76,7 +76,8 @@ public final class Defects {
         entries.getOrDefault(topic, List.of()).stream()
                 .filter(entry -> which.test(entry) && !isGone(entry, statuses))
                 .forEach(entry -> merged.add(
-                        StatusCode.COPY_DEFECT.of(entry.kind(), "", entry.mirror(), topic),
+                        StatusCode.COPY_DEFECT.of(
+                                "kind", entry.kind(), "partitions", "", "mirror", entry.mirror(), "topic", topic),
                         entry.partition() + " (offsets " + entry.firstOffset() + " to " + entry.lastOffset() + ")"));
         return merged.notices("partitions");
     }

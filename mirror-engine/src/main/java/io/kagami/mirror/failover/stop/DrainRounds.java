@@ -11,6 +11,7 @@ import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.Reason;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.use.TopicUse.Producers;
 import java.util.ArrayList;
@@ -26,13 +27,13 @@ record DrainRounds(MirrorContext mirror, StatusSnapshot statuses, Map<String, Fo
         ClusterMetadata.Topic onSource = metadata.topics().get(topic.name());
         if (onSource == null || onSource.errorCode() != 0) {
             Errors error = onSource == null ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.forCode(onSource.errorCode());
-            return unread(topic, StatusCode.DRAIN_NO_METADATA.of(error));
+            return unread(topic, StatusCode.DRAIN_NO_METADATA.of("error", error));
         }
         List<PartitionStatus> parts = statuses.of(topic.name());
         List<Notice> obstacles = new ArrayList<>();
         if (onSource.partitions().size() != parts.size()) {
-            obstacles.add(
-                    StatusCode.DRAIN_PARTITIONS_DIFFER.of(onSource.partitions().size(), parts.size()));
+            obstacles.add(StatusCode.DRAIN_PARTITIONS_DIFFER.of(
+                    "sourcePartitions", onSource.partitions().size(), "partitions", parts.size()));
         }
         silence.obstacle(topic.name()).ifPresent(obstacles::add);
         ForwardReport forwarded = forwards.get(topic.name());
@@ -60,7 +61,8 @@ record DrainRounds(MirrorContext mirror, StatusSnapshot statuses, Map<String, Fo
                 topic.name(), forwards.containsKey(topic.name()), List.of(cause), List.of(), Producers.NONE);
     }
 
-    static String describe(List<Notice> obstacles) {
-        return Texts.some(obstacles.stream().map(Notice::cause).toList());
+    static Reason describe(List<Notice> obstacles) {
+        return Reason.of(context -> Texts.some(
+                obstacles.stream().map(obstacle -> obstacle.cause(context)).toList()));
     }
 }

@@ -186,13 +186,15 @@ final class DrainRun implements Steps<DrainState> {
     }
 
     private static DrainState failedSwitch(DrainState state, String reason) {
-        return state.afterFailedSwitch(StatusCode.DRAIN_SWITCH_FAILED.of(reason));
+        return state.afterFailedSwitch(StatusCode.DRAIN_SWITCH_FAILED.of("reason", reason));
     }
 
     private CompletableFuture<Void> refreshStatuses(BooleanSupplier current) {
         TopicSelection selection = stop.selection();
-        return switchovers.reports().of(selection.topics()).thenCompose(reports -> leaders.statuses(selection.names())
-                .thenAccept(statuses -> {
+        return switchovers
+                .reports()
+                .of(selection.topics())
+                .thenCompose(reports -> leaders.statuses(selection.names()).thenAccept(statuses -> {
                     if (current.getAsBoolean()) {
                         observed = new DrainRounds(mirror, statuses, reports);
                     }
@@ -204,7 +206,7 @@ final class DrainRun implements Steps<DrainState> {
                 stop.request().hasPatterns() ? source.allTopics(names()) : source.metadata(names()),
                 metadata -> onMetadata(metadata, current),
                 failure -> {
-                    Notice cause = StatusCode.DRAIN_END_UNKNOWN.of(Texts.reason(failure));
+                    Notice cause = StatusCode.DRAIN_END_UNKNOWN.of("reason", Texts.reason(failure));
                     return observe(current, nowMs(), (rounds, topic) -> rounds.unread(topic, cause));
                 });
     }
@@ -260,8 +262,9 @@ final class DrainRun implements Steps<DrainState> {
                 .thenCompose(flushed -> leaders.compareTails(forwarded.get(false)))
                 .thenApply(tails -> {
                     differences = new HashMap<>();
-                    tails.forEach((topic, reason) ->
-                            differences.put(topic, List.of(StatusCode.DRAIN_TAIL_UNCONFIRMED.of(reason))));
+                    tails.forEach((topic, reason) -> differences.put(
+                            topic,
+                            List.of(StatusCode.WAITING.of("reason", "the last batches are not confirmed: " + reason))));
                     return differences;
                 });
     }
@@ -271,13 +274,9 @@ final class DrainRun implements Steps<DrainState> {
         return syncs.now(state.topics())
                 .thenCompose(any -> {
                     for (String topic : any.isEmpty() ? List.<String>of() : state.topics()) {
-                        List<String> problems = syncs.problems(List.of(topic)).stream()
-                                .map(problem -> problem.values().get("reason"))
-                                .toList();
-                        if (!problems.isEmpty()) {
-                            failures.putIfAbsent(
-                                    topic, List.of(StatusCode.DRAIN_SYNC_FAILED.of(String.join("; ", problems))));
-                        }
+                        syncs.whyIncomplete(topic)
+                                .ifPresent(reason -> failures.putIfAbsent(
+                                        topic, List.of(StatusCode.DRAIN_SYNC_FAILED.of("reason", reason))));
                     }
                     return syncs.groupsAtStop()
                             .obstacles(state.topics(), state.times().startedAtMs());
@@ -311,8 +310,12 @@ final class DrainRun implements Steps<DrainState> {
         stop.operation().advance(State.STOPPING, 0, state.topics().size());
         stop.operation().waitingFor(() -> null);
         Map<String, List<Notice>> refused = new TreeMap<>();
-        names().forEach(topic ->
-                refused.put(topic, state.obstacles(topic).orElse(List.of(StatusCode.DRAIN_UNCONFIRMED.of()))));
+        names().forEach(topic -> refused.put(
+                topic,
+                state.obstacles(topic)
+                        .orElse(List.of(StatusCode.WAITING.of(
+                                "reason",
+                                "waiting for the source to confirm end offsets, group offsets and configs")))));
         Map<MirrorPartition, Drain> confirmed = new HashMap<>();
         for (String topic : state.topics()) {
             refused.remove(topic);
@@ -327,15 +330,18 @@ final class DrainRun implements Steps<DrainState> {
         DrainState state = runner.state();
         List<String> topics = names();
         List<String> open = topics.stream()
-                .flatMap(
-                        topic -> state
-                                .obstacles(topic)
-                                .map(obstacles -> topic + " (" + DrainRounds.describe(obstacles) + ")")
-                                .stream())
+                .flatMap(topic -> state
+                        .obstacles(topic)
+                        .map(obstacles ->
+                                topic + " (" + DrainRounds.describe(obstacles).text() + ")")
+                        .stream())
                 .toList();
         long secondsLeft = Math.max(0, state.times().deadlineMs() - nowMs()) / 1000;
         return open.isEmpty()
-                ? StatusCode.DRAIN_CONFIRMING.of(secondsLeft)
-                : StatusCode.DRAIN_WAITING.of(secondsLeft, open.size(), topics.size(), Texts.some(open));
+                ? StatusCode.WAITING.of("reason", secondsLeft + " s left, waiting for the source's confirmation")
+                : StatusCode.WAITING.of(
+                        "reason",
+                        secondsLeft + " s left, waiting for " + open.size() + " of " + topics.size() + " topics: "
+                                + Texts.some(open));
     }
 }

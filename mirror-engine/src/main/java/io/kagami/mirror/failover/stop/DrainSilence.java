@@ -47,6 +47,6 @@ final class DrainSilence {
     }
 
     Optional<Notice> obstacle(String topic) {
-        return use.failure(topic).map(failure -> StatusCode.DRAIN_END_UNKNOWN.of(Texts.reason(failure)));
+        return use.failure(topic).map(failure -> StatusCode.DRAIN_END_UNKNOWN.of("reason", Texts.reason(failure)));
     }
 }

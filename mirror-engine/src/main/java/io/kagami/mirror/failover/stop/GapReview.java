@@ -45,6 +45,13 @@ record GapReview(Notice refusal, Map<String, List<Planned>> topics, List<Notice>
                 topics.get(topic).stream().mapToLong(Planned::skipped).summaryStatistics();
         PushCost cost = new PushCost(skipped.getSum(), 0, 0, skipped.getSum(), skipped.getCount(), 0);
         return List.of(StatusCode.OFFSET_GAP_FORECAST.of(
-                skipped.getSum(), skipped.getMax(), cost.holeSeconds(), cost.holeMegabytes()));
+                "offsets",
+                skipped.getSum(),
+                "largest",
+                skipped.getMax(),
+                "seconds",
+                cost.holeSeconds(),
+                "megabytes",
+                cost.holeMegabytes()));
     }
 }

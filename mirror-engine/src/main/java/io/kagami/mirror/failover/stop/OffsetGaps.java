@@ -159,14 +159,17 @@ public final class OffsetGaps {
         boolean sized = withoutRate.isEmpty() || survey.highestRate >= 0;
         if (!sized || !tooLarge.isEmpty()) {
             Notice refusal = sized
-                    ? StatusCode.OFFSET_GAP_TOO_LARGE.of(OffsetGap.SIZE_MAX, Texts.some(tooLarge))
-                    : StatusCode.OFFSET_GAP_RATE_UNKNOWN.of(Texts.some(withoutRate));
+                    ? StatusCode.OFFSET_GAP_TOO_LARGE.of("limit", OffsetGap.SIZE_MAX, "names", Texts.some(tooLarge))
+                    : StatusCode.OFFSET_GAP_RATE_UNKNOWN.of("names", Texts.some(withoutRate));
             return new GapReview(refusal, Map.of(), List.of(), true);
         }
         List<Notice> warnings = new ArrayList<>(TopicResults.naming(StatusCode.OFFSET_GAP_END_UNKNOWN, withoutEnd));
         warnings.addAll(TopicResults.naming(StatusCode.OFFSET_GAP_RATE_ASSUMED, withoutRate));
         if (size == OffsetGap.AUTO && !topics.isEmpty()) {
-            warnings.add(StatusCode.OFFSET_GAP_ESTIMATED.of());
+            warnings.add(
+                    StatusCode.COMMAND_NOTE.of(
+                            "reason",
+                            "the offset gap is an estimate, not a bound; a consumer whose stored offset is above it can skip or reread records"));
         }
         return new GapReview(null, plans, warnings, true);
     }

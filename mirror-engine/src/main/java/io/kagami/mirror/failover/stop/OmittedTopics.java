@@ -61,7 +61,7 @@ record OmittedTopics(MirrorContext mirror, SourceCluster source) {
     static Notice notice(String reason, List<String> names) {
         List<String> others = names.subList(1, names.size());
         return StatusCode.SOURCE_TOPIC_NOT_MIRRORED
-                .of(names.get(0), reason)
+                .of("name", names.get(0), "reason", reason)
                 .with("others", others.isEmpty() ? null : Texts.named(others, name -> name));
     }
 

@@ -79,7 +79,7 @@ final class PendingStop {
         TopicSelection selection = selection();
         selection.refused().forEach(this::add);
         if (!selection.topics().isEmpty()) {
-            mirror.settings().frozenAt().map(StatusCode.FROZEN_FAILOVER::of).ifPresent(operation::warn);
+            mirror.settings().frozenAt().map(StatusCode.FROZEN_FAILOVER::about).ifPresent(operation::warn);
         }
         for (StoredOperation other : mirror.cluster().operations().of(mirror.name())) {
             if (request.hasPatterns()
@@ -176,7 +176,7 @@ final class PendingStop {
         if (recopied.isEmpty()) {
             return admitted;
         }
-        Notice cause = StatusCode.RECOPY_BEGAN.of(Texts.some(recopied));
+        Notice cause = StatusCode.RECOPY_BEGAN.of("topics", Texts.some(recopied));
         (options.isConsistent() ? admitted : recopied).forEach(topic -> refuse(topic, cause));
         return admitted.stream().filter(name -> !settled.contains(name)).toList();
     }
@@ -194,7 +194,7 @@ final class PendingStop {
 
     private void onStopped(LocalTopic topic) {
         if (options.isConsistent() && !topic.role().lastStop().isConsistent() && operation.precedes(topic)) {
-            add(TopicResults.invalidState(topic.name(), StatusCode.CUT_TOPICS_STOPPED.of(topic.name())));
+            add(TopicResults.invalidState(topic.name(), StatusCode.CUT_TOPICS_STOPPED.of("names", topic.name())));
             return;
         }
         if (expectsGap(topic) && !topic.role().lastStop().hasOffsetGap()) {
@@ -203,7 +203,11 @@ final class PendingStop {
         }
         boolean undrained = options.drains() && !topic.role().wasDrained();
         if (undrained && operation.precedes(topic)) {
-            add(TopicResults.invalidState(topic.name(), StatusCode.STOPPED_FIRST.of()));
+            add(TopicResults.invalidState(
+                    topic.name(),
+                    StatusCode.TOPIC_REFUSED.of(
+                            "reason",
+                            "the topic was not drained because another command stopped it first; see its receipt")));
             return;
         }
         if (undrained) {
@@ -225,7 +229,7 @@ final class PendingStop {
     /** @param pair null for a forced failover */
     private Notice failoverRefusal(LocalTopic topic, ActivePair pair) {
         if (mirror.isBuffer()) {
-            return StatusCode.NOT_ON_BUFFER.of("serve clients after a failover");
+            return StatusCode.NOT_ON_BUFFER.of("action", "serve clients after a failover");
         }
         return pair == null ? null : pair.refusal(topic).orElse(null);
     }
@@ -236,7 +240,7 @@ final class PendingStop {
                 .filter(part -> part.phase() == Phase.FAILED && part.state().retryAttempt() < 0)
                 .map(part -> part.id().partition() + " (" + part.state().errorMessage() + ")")
                 .toList();
-        return failed.isEmpty() ? null : StatusCode.DRAIN_OF_FAILED.of(Texts.some(failed));
+        return failed.isEmpty() ? null : StatusCode.DRAIN_OF_FAILED.of("partitions", Texts.some(failed));
     }
 
     /** Topics that an earlier command has stopped. */
@@ -280,7 +284,9 @@ final class PendingStop {
                 .forEach(operation::warn);
         if (!mirror.config().prefix().isEmpty() && !topics.isEmpty()) {
             operation.warn(StatusCode.PREFIX_EFFECT.of(
+                    "prefix",
                     mirror.config().prefix().text(),
+                    "effect",
                     "which the topics keep, applications must change their topic names"));
         }
         if (options.drains() || (operation.request().isDryRun() && source.isReachable())) {
@@ -301,7 +307,7 @@ final class PendingStop {
     /** An unreadable ledger is only a warning. */
     <T> CompletableFuture<T> readLedger(CompletionStage<T> read, T fallback) {
         return mirror.flow().on(read).exceptionally(failure -> {
-            operation.warn(StatusCode.LEDGER_UNREADABLE.of(Texts.reason(failure)));
+            operation.warn(StatusCode.LEDGER_UNREADABLE.of("reason", Texts.reason(failure)));
             return fallback;
         });
     }

@@ -188,7 +188,10 @@ final class StopDryRun {
                             .with("since", state.values().get("since"))
                             .with("source", state.is(StatusCode.CONNECTED) ? null : state.text()));
         }
-        mirror.cluster().quorumProblem().map(StatusCode.QUORUM_UNAVAILABLE::of).ifPresent(stop.operation()::warn);
+        mirror.cluster()
+                .quorumProblem()
+                .map(StatusCode.QUORUM_UNAVAILABLE::about)
+                .ifPresent(stop.operation()::warn);
         List<LocalTopic> topics = stop.admit(statuses);
         StatusSnapshot known = assessor.withKnownLag(statuses);
         stop.alreadyStopped()
@@ -229,7 +232,8 @@ final class StopDryRun {
                             .filter(name ->
                                     delays.get(name).stream().noneMatch(delay -> delay.is(StatusCode.DRAIN_BLOCKED)))
                             .toList())
-                    .forEach((name, tie) -> delays.put(name, List.of(StatusCode.DRAIN_BLOCKED.of(tie.cause()))));
+                    .forEach((name, tie) ->
+                            delays.put(name, List.of(StatusCode.DRAIN_BLOCKED.of("reason", tie.cause()))));
         }
         CompletableFuture<Void> added = flow.inSlices(assessment.admitted(), topic -> {
             ForwardReport forwarded = forwards.get(topic.name());
@@ -272,13 +276,14 @@ final class StopDryRun {
                                 ? null
                                 : assessor.cuts().status())
                 .filter(CutStatus::isProven)
-                .map(cut -> StatusCode.CUT_AVAILABLE.of(cut.age()).with("ageMs", cut.ageMs()));
+                .map(cut -> StatusCode.CUT_AVAILABLE.of("age", cut.age()).with("ageMs", cut.ageMs()));
     }
 
     private DrainRound.Topic round(DrainRounds rounds, LocalTopic topic) {
         return view.metadata()
                 .map(read -> rounds.of(topic, read, view.ends(), silence))
-                .orElseGet(() -> rounds.unread(topic, StatusCode.DRAIN_END_UNKNOWN.of("the source does not respond")));
+                .orElseGet(() ->
+                        rounds.unread(topic, StatusCode.DRAIN_END_UNKNOWN.of("reason", "the source does not respond")));
     }
 
     private void reportUnmirrored(Set<String> sourceTopics) {
@@ -325,11 +330,12 @@ final class StopDryRun {
             } else if (forwarded.isInUse(WRITING_MS)) {
                 obstacles.add(DrainRounds.IN_USE);
             } else if (delays.isEmpty()) {
-                delays.add(StatusCode.DRAIN_AWAITS_QUIET.of(Writers.QUIET_MS / 1000));
+                delays.add(StatusCode.DRAIN_AWAITS_QUIET.of("seconds", Writers.QUIET_MS / 1000));
             }
         }
         if (topic.producers().writes() == Writes.PAUSED) {
-            delays.add(StatusCode.DRAIN_AWAITS_QUIET.of(topic.producers().quietSeconds()));
+            delays.add(StatusCode.DRAIN_AWAITS_QUIET.of(
+                    "seconds", topic.producers().quietSeconds()));
         }
         if (topic.forwarded()
                 && findings.changelogs().apply(topic.name()).stream()
@@ -340,7 +346,7 @@ final class StopDryRun {
                 .filter(problem -> problem.is(StatusCode.SYNC_FAILED))
                 .forEach(failure -> obstacles.add(failure.cause()));
         if (!obstacles.isEmpty()) {
-            delays.add(0, StatusCode.DRAIN_BLOCKED.of(Texts.some(List.copyOf(obstacles))));
+            delays.add(0, StatusCode.DRAIN_BLOCKED.of("reason", Texts.some(List.copyOf(obstacles))));
         }
         return delays;
     }

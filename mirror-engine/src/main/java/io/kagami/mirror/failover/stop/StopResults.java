@@ -16,6 +16,7 @@ import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.LossText;
 import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.Reason;
 import io.kagami.protocol.status.StatusCode;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -51,7 +52,11 @@ record StopResults(MirrorContext mirror, Receipts receipts, PendingStop stop) {
     private TopicResult notDrained(String topic, long seconds, DrainRun.Result result) {
         List<Notice> obstacles = result.refused().get(topic);
         Notice reason = StatusCode.NOT_DRAINED.of(
-                seconds, DrainRounds.describe(obstacles) + fullDisks(topic, result.statuses()));
+                "seconds",
+                seconds,
+                "reason",
+                Reason.of(
+                        context -> DrainRounds.describe(obstacles).in(context) + fullDisks(topic, result.statuses())));
         // The other causes name the applications. The message keeps them for clients that read no causes.
         List<Notice> causes =
                 new ArrayList<>(List.of(result.isInUse(topic) ? reason.with("reason", DrainRounds.IN_USE) : reason));
@@ -118,8 +123,9 @@ record StopResults(MirrorContext mirror, Receipts receipts, PendingStop stop) {
             operation.warn(StatusCode.CUT_MISSED.of());
         } else if (topics.stream().allMatch(this::isFinished) && !reached.isEmpty()) {
             long ageMs = reached.stream().mapToLong(Receipt.Cut::ageMs).max().orElseThrow();
-            operation.inform(
-                    StatusCode.CUT_REACHED.of(LossText.durationRoundedUp(ageMs)).with("ageMs", ageMs));
+            operation.inform(StatusCode.CUT_REACHED
+                    .of("age", LossText.durationRoundedUp(ageMs))
+                    .with("ageMs", ageMs));
             if (reached.stream().anyMatch(Receipt.Cut::counted)) {
                 operation.warn(StatusCode.CUT_COUNTED.of());
             }
@@ -140,7 +146,10 @@ record StopResults(MirrorContext mirror, Receipts receipts, PendingStop stop) {
                 return new TopicResult(name, (short) 0, line, List.of(), FailoverLosses.of(receipt));
             }
             Notice earlier = StatusCode.ALREADY_STOPPED.of(
-                    Instant.ofEpochMilli(receipt.stoppedAtMs()).truncatedTo(ChronoUnit.SECONDS), line);
+                    "time",
+                    Instant.ofEpochMilli(receipt.stoppedAtMs()).truncatedTo(ChronoUnit.SECONDS),
+                    "receipt",
+                    line);
             return new TopicResult(name, (short) 0, earlier.text(), List.of(earlier), FailoverLosses.of(receipt));
         }
         if (topic.isEmpty()) {

@@ -162,8 +162,12 @@ final class StopRun implements Steps<StopState> {
         return leaders.statuses(names, state.patienceMs(limitMs, nowMs())).thenCompose(statuses -> {
             List<String> undecided = options.drains() || names.isEmpty() ? List.of() : undecided(statuses);
             Optional<StopState> again = undecided.isEmpty() ? Optional.empty() : state.afterUndecided(limitMs, nowMs());
-            operation.waitingFor(
-                    () -> again.isEmpty() ? null : StatusCode.STOP_AWAITS_LEADERS.of(Texts.some(undecided)));
+            operation.waitingFor(() -> again.isEmpty()
+                    ? null
+                    : StatusCode.WAITING.of(
+                            "reason",
+                            "the failover waits until all partitions of these topics have a leader: "
+                                    + Texts.some(undecided)));
             if (again.isPresent()) {
                 return CompletableFuture.completedFuture(again.get());
             } else if (dryRun != null) {
@@ -175,9 +179,12 @@ final class StopRun implements Steps<StopState> {
             }
             CompletableFuture<Void> recorded = options.drains()
                     ? drain(statuses)
-                    : shared.assessor().assess(stop.admit(statuses), statuses, options, found -> shared.assessor()
-                            .gaps()
-                            .addDefault(found, options, this::failOver));
+                    : shared.assessor()
+                            .assess(
+                                    stop.admit(statuses),
+                                    statuses,
+                                    options,
+                                    found -> shared.assessor().gaps().addDefault(found, options, this::failOver));
             return recorded.thenApply(done -> StopState.recorded(nowMs()));
         });
     }

@@ -57,7 +57,7 @@ public record Upstream(List<MirrorDescription> mirrors, String failure) {
                         new Upstream(
                                 List.of(),
                                 StatusCode.SOURCE_TIMED_OUT
-                                        .of(TIMEOUT_MS / 1000)
+                                        .of("seconds", TIMEOUT_MS / 1000)
                                         .text()));
     }
 
@@ -80,7 +80,7 @@ public record Upstream(List<MirrorDescription> mirrors, String failure) {
                 (behind ? errors : warnings).add(notice(behind, upstream.mirror(), summary), topic.topic());
                 if (topic.originPath().size() > 1) {
                     warnings.add(
-                            StatusCode.UPSTREAM_CHAIN.of(Texts.named(topic.originPath(), Printable::of)),
+                            StatusCode.UPSTREAM_CHAIN.of("path", Texts.named(topic.originPath(), Printable::of)),
                             topic.topic());
                 }
             }
@@ -90,7 +90,7 @@ public record Upstream(List<MirrorDescription> mirrors, String failure) {
         if (!topics.isEmpty()) {
             problem().ifPresent(reason -> {
                 lagsMs.accept(-1);
-                findings.add(FindingKind.UPSTREAM.of(Severity.ERROR, StatusCode.UPSTREAM_UNKNOWN.of(reason)));
+                findings.add(FindingKind.UPSTREAM.of(Severity.ERROR, StatusCode.UPSTREAM_UNKNOWN.of("reason", reason)));
             });
         }
         return new Verdict(lagsMs.getMin() < 0 ? -1 : lagsMs.getMax(), findings);
@@ -98,10 +98,11 @@ public record Upstream(List<MirrorDescription> mirrors, String failure) {
 
     /** A mirror that is not running lists no topics, so it may be upstream of any. */
     private Optional<String> problem() {
-        return Optional.ofNullable(failure).or(() -> mirrors.stream()
-                .filter(upstream -> upstream.errorCode() != 0)
-                .map(upstream -> Printable.text(upstream.mirror() + ": " + upstream.errorMessage()))
-                .findFirst());
+        return Optional.ofNullable(failure)
+                .or(() -> mirrors.stream()
+                        .filter(upstream -> upstream.errorCode() != 0)
+                        .map(upstream -> Printable.text(upstream.mirror() + ": " + upstream.errorMessage()))
+                        .findFirst());
     }
 
     private static long lagMs(MirrorPartitionDescription partition) {
@@ -118,7 +119,7 @@ public record Upstream(List<MirrorDescription> mirrors, String failure) {
                 .mapToLong(Upstream::lag)
                 .summaryStatistics();
         return (behind ? StatusCode.UPSTREAM_BEHIND : StatusCode.UPSTREAM_MIRROR)
-                .of(Printable.of(upstream), Printable.of(topic.stateName()))
+                .of("upstream", Printable.of(upstream), "state", Printable.of(topic.stateName()))
                 .with("lag", lags.getMin() < 0 || (behind && lags.getSum() == 0) ? null : lags.getSum());
     }
 

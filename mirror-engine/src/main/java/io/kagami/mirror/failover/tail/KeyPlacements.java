@@ -155,7 +155,8 @@ final class KeyPlacements {
     }
 
     private static Halt refusal(LocalTopic topic, Extent extent, String reason) {
-        return new Halt(StatusCode.TAIL_KEYS_UNPLACED.of(extent.ends().size(), topic.partitions(), reason));
+        return new Halt(StatusCode.TAIL_KEYS_UNPLACED.of(
+                "source", extent.ends().size(), "destination", topic.partitions(), "reason", reason));
     }
 
     /** A topic has one survey at a time. It outlasts a request that has stopped waiting, and the next request gets its result or its failure. */

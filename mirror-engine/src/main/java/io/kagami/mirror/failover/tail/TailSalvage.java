@@ -100,7 +100,7 @@ public final class TailSalvage {
                                 .flatMap(List::stream)
                                 .filter(this::hasUnsavedSchemas)
                                 .map(reading -> StatusCode.REGISTRY_TAIL.of(
-                                        reading.topic().name()))
+                                        "topic", reading.topic().name()))
                                 .toList();
                         return saveAll(readings, options)
                                 .thenApply(saved -> results(request, selection, saved, warnings));
@@ -215,7 +215,7 @@ public final class TailSalvage {
         Optional<String> unknown =
                 topic.stream().map(Reading::unknown).filter(Objects::nonNull).findFirst();
         if (unknown.isPresent()) {
-            return CompletableFuture.failedFuture(new Halt(StatusCode.TAIL_NOT_SAVED.of(unknown.get())));
+            return CompletableFuture.failedFuture(new Halt(StatusCode.TAIL_NOT_SAVED.of("reason", unknown.get())));
         } else if (topic.stream().anyMatch(tails.comparer()::isPending)) {
             return completedFuture(null);
         }
@@ -250,7 +250,7 @@ public final class TailSalvage {
                         reading.tail(),
                         0,
                         false,
-                        StatusCode.REGISTRY_TAIL.of(registry.topic().name()));
+                        StatusCode.REGISTRY_TAIL.of("topic", registry.topic().name()));
     }
 
     private CompletableFuture<Progress> save(
@@ -258,7 +258,7 @@ public final class TailSalvage {
         Tail tail = reading.tail();
         Progress none = new Progress(tail, 0, false, null);
         if (reading.unknown() != null) {
-            return completedFuture(none.end(StatusCode.TAIL_NOT_SAVED.of(reading.unknown())));
+            return completedFuture(none.end(StatusCode.TAIL_NOT_SAVED.of("reason", reading.unknown())));
         }
         if (tails.comparer().isPending(reading)) {
             return completedFuture(new Progress(tail, 0, true, null));
@@ -266,7 +266,7 @@ public final class TailSalvage {
         boolean placed = options.contains(Permit.APPEND) && isRecreated(List.of(reading));
         if (tail.unsaved() > 0 && reading.key().partition() >= reading.topic().partitions() && !placed) {
             return completedFuture(none.end(StatusCode.TAIL_NEEDS_PARTITIONS.of(
-                    source.partitions(reading.key().topic()))));
+                    "partitions", source.partitions(reading.key().topic()))));
         }
         long to = reading.stableOffset();
         return flow.iterate(
@@ -378,7 +378,7 @@ public final class TailSalvage {
     }
 
     private static Notice notSaved(Throwable failure) {
-        return StatusCode.TAIL_NOT_SAVED.of(Texts.reason(failure));
+        return StatusCode.TAIL_NOT_SAVED.of("reason", Texts.reason(failure));
     }
 
     private TopicResult result(
@@ -395,8 +395,8 @@ public final class TailSalvage {
                 ? partitions.stream().mapToLong(Progress::transactional).sum()
                 : 0;
         causes.add((appends
-                        ? StatusCode.TAIL_APPENDED.of(records).with("skipped", skipped == 0 ? null : skipped)
-                        : StatusCode.TAIL_SAVED.of(records))
+                        ? StatusCode.TAIL_APPENDED.of("records", records).with("skipped", skipped == 0 ? null : skipped)
+                        : StatusCode.TAIL_SAVED.of("records", records))
                 .with("stopId", topic.desiredIndex())
                 .with("firstMark", TailRange.firstMark(topic.desiredIndex()))
                 .with("endMark", TailRange.firstMark(topic.desiredIndex() + 1)));
@@ -416,7 +416,8 @@ public final class TailSalvage {
             causes.add(StatusCode.TAIL_RECOMPUTED.of());
         }
         if (mirror.compacted(topic.name()) && !(appends && keepsValues(topic, options))) {
-            causes.add(StatusCode.TAIL_COMPACTED.of());
+            causes.add(StatusCode.COMMAND_NOTE.of(
+                    "reason", "the topic is compacted, so an appended record replaces any newer value of its key"));
         }
         return TopicResult.of(
                 topic.name(),

@@ -124,17 +124,20 @@ public final class TailWatch {
         return counts.isEmpty()
                 ? Stream.empty()
                 : Stream.of(code.of(
+                        "records",
                         counts.stream().mapToLong(Map.Entry::getValue).sum(),
+                        "topics",
                         Texts.named(counts, count -> count.getKey() + " (" + count.getValue() + ")")));
     }
 
     /** Measures these stopped topics now, and completes with the names of those for which that has succeeded. */
     public CompletableFuture<Set<String>> compare(List<LocalTopic> topics) {
-        return tails.measure(topics, false).thenApply(readings -> readings.keySet().stream()
-                .filter(name -> readings.get(name).stream()
-                        .allMatch(reading ->
-                                reading.unknown() == null && !tails.comparer().isPending(reading)))
-                .collect(Collectors.toSet()));
+        return tails.measure(topics, false)
+                .thenApply(readings -> readings.keySet().stream()
+                        .filter(name -> readings.get(name).stream()
+                                .allMatch(reading -> reading.unknown() == null
+                                        && !tails.comparer().isPending(reading)))
+                        .collect(Collectors.toSet()));
     }
 
     /** A tail that the receipt already counts as lost is only a warning. */

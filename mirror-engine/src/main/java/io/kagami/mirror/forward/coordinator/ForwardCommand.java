@@ -82,9 +82,10 @@ public record ForwardCommand(
             List<LocalTopic> accepted = topics.stream()
                     .filter(topic -> !refusals.containsKey(topic.name()))
                     .toList();
-            return store(dryRun ? List.of() : accepted, false).thenApply(stored -> topics.stream()
-                    .map(topic -> result(topic.name(), refusals.get(topic.name()), false, dryRun))
-                    .toList());
+            return store(dryRun ? List.of() : accepted, false)
+                    .thenApply(stored -> topics.stream()
+                            .map(topic -> result(topic.name(), refusals.get(topic.name()), false, dryRun))
+                            .toList());
         });
     }
 
@@ -111,7 +112,7 @@ public record ForwardCommand(
     }
 
     private static List<Notice> inUse(long records) {
-        return records == 0 ? List.of() : List.of(StatusCode.FORWARD_IN_USE.of(records));
+        return records == 0 ? List.of() : List.of(StatusCode.FORWARD_IN_USE.of("records", records));
     }
 
     private CompletableFuture<Map<String, Notice>> refusals(List<String> topics) {
@@ -128,7 +129,7 @@ public record ForwardCommand(
                     refusals.putIfAbsent(
                             part.id().topic(),
                             StatusCode.FORWARD_UNAVAILABLE
-                                    .of(problem)
+                                    .of("reason", problem)
                                     .with("partitions", part.id().partition()));
                 }
             });
@@ -140,8 +141,8 @@ public record ForwardCommand(
                         if (failure == null) {
                             refusals.putAll(missing);
                         } else {
-                            healthy.forEach(topic ->
-                                    refusals.put(topic, StatusCode.FORWARD_UNAVAILABLE.of(Texts.reason(failure))));
+                            healthy.forEach(topic -> refusals.put(
+                                    topic, StatusCode.FORWARD_UNAVAILABLE.of("reason", Texts.reason(failure))));
                         }
                         return refusals;
                     });
@@ -194,8 +195,9 @@ public record ForwardCommand(
         return TopicResult.of(
                 name,
                 Errors.NONE,
-                StatusCode.FORWARD_PLAN.of(AclOperation.WRITE, name),
-                StatusCode.FORWARD_NO_AUTO_CREATION.of(),
+                StatusCode.FORWARD_PLAN.of("operation", AclOperation.WRITE, "topic", name),
+                StatusCode.COMMAND_NOTE.of(
+                        "reason", "while any topic is forwarded, this cluster creates no topic automatically"),
                 StatusCode.FORWARD_NO_DELETIONS.of(),
                 StatusCode.FORWARD_NO_LATER_TOPICS.of(),
                 StatusCode.FORWARD_NO_REPOINTING_BACK.of(),

@@ -53,7 +53,7 @@ public record ForwardReport(
         List<ForwardStatus> fenced =
                 partitions.stream().filter(ForwardStatus::fenced).toList();
         return obstacles.isEmpty() && !fenced.isEmpty()
-                ? List.of(StatusCode.FORWARD_SETTLING.of(numbers(fenced)))
+                ? List.of(StatusCode.FORWARD_SETTLING.of("partitions", numbers(fenced)))
                 : obstacles;
     }
 
@@ -63,20 +63,23 @@ public record ForwardReport(
         if (!writers.direct().isEmpty()) {
             notes.add(StatusCode.DIRECT_WRITERS
                     .of(
+                            "records",
                             writers.directRecords(),
+                            "total",
                             writers.directRecords() + writers.forwardedRecords(),
+                            "producers",
                             names(writers.direct()))
                     .with("producerIds", ids(writers.direct())));
         }
         if (!writers.transactional().isEmpty()) {
             notes.add(StatusCode.TRANSACTIONAL_WRITERS
-                    .of(names(writers.transactional()))
+                    .of("producers", names(writers.transactional()))
                     .with("producerIds", ids(writers.transactional())));
         }
         notes.addAll(
                 groupsProblem == null
                         ? TopicResults.naming(StatusCode.GROUPS_ON_SOURCE, groups.active())
-                        : List.of(StatusCode.SOURCE_GROUPS_UNKNOWN.of(groupsProblem)));
+                        : List.of(StatusCode.SOURCE_GROUPS_UNKNOWN.of("reason", groupsProblem)));
         notes.addAll(TopicResults.naming(StatusCode.SOURCE_GROUPS_UNDECIDED, groups.undecided()));
         partitions.stream()
                 .filter(part -> part.problem() != null)
@@ -87,9 +90,12 @@ public record ForwardReport(
                 .forEach(alike -> notes.add(
                         alike.get(0).isUnknown()
                                 ? StatusCode.FORWARD_UNKNOWN.of(
-                                        numbers(alike), alike.get(0).problem())
+                                        "partitions",
+                                        numbers(alike),
+                                        "reason",
+                                        alike.get(0).problem())
                                 : StatusCode.FORWARD_UNAVAILABLE
-                                        .of(alike.get(0).problem())
+                                        .of("reason", alike.get(0).problem())
                                         .with("partitions", numbers(alike))));
         return notes;
     }

@@ -54,7 +54,7 @@ record ConfigTrial(TargetTopics topics, Topic topic, int partitions, Template te
     /** Fails with a {@link Halt} unless the target accepts the changes of the push and of its handover. */
     CompletableFuture<Passed> run(PushConfigs push) {
         if (push.last().lacksTiering() && !topic.exists()) {
-            throw new Halt(StatusCode.PUSH_UNTIERED.of("its release has no tiered storage"));
+            throw new Halt(StatusCode.PUSH_UNTIERED.of("reason", "its release has no tiered storage"));
         }
         TargetConfigs original = template.configs();
         return messageBytes(push).thenCompose(messageBytes -> {
@@ -78,14 +78,15 @@ record ConfigTrial(TargetTopics topics, Topic topic, int partitions, Template te
                 ? completedFuture(null)
                 : refusalOf(Map.of(Offloading.ENABLE, "true"))
                         .thenAccept(refusal -> refusal.ifPresent(reason -> {
-                            throw new Halt(StatusCode.PUSH_UNTIERED.of(reason));
+                            throw new Halt(StatusCode.PUSH_UNTIERED.of("reason", reason));
                         }));
     }
 
     private CompletableFuture<Void> require(Map<String, String> changes, String step) {
         return refusalOf(changes)
                 .thenAccept(refusal -> refusal.ifPresent(reason -> {
-                    throw new Halt(StatusCode.PUSH_CONFIGS_REFUSED.of(TargetConfigs.describe(changes), step, reason));
+                    throw new Halt(StatusCode.PUSH_CONFIGS_REFUSED.of(
+                            "configs", TargetConfigs.describe(changes), "step", step, "reason", reason));
                 }));
     }
 }

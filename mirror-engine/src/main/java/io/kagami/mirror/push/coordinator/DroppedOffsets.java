@@ -42,7 +42,7 @@ final class DroppedOffsets {
     static CompletableFuture<List<Notice>> preview(
             PushPeers peers, Map<GroupPartition, SavedOffset> offsets, Readers readers) {
         if (!TargetMemory.fits(offsets, SavedOffset::metadata)) {
-            throw new Halt(StatusCode.PUSH_TOO_MANY_OFFSETS.of(offsets.size()));
+            throw new Halt(StatusCode.PUSH_TOO_MANY_OFFSETS.of("offsets", offsets.size()));
         }
         Set<String> restored = GroupPartition.groups(offsets.keySet());
         return peers.deniedGroups(restored).thenApply(denied -> {
@@ -61,10 +61,11 @@ final class DroppedOffsets {
     /** Completes with the offsets that are not as before. */
     CompletableFuture<List<Notice>> restore() {
         Map<String, Map<PartitionName, GroupPosition>> byGroup = new TreeMap<>();
-        saved.offsets().forEach((key, offset) -> byGroup.computeIfAbsent(key.group(), any -> new HashMap<>())
-                .put(
-                        new PartitionName(topic, key.partition()),
-                        GroupPosition.fromStored(offset.offset(), -1, offset.metadata())));
+        saved.offsets()
+                .forEach((key, offset) -> byGroup.computeIfAbsent(key.group(), any -> new HashMap<>())
+                        .put(
+                                new PartitionName(topic, key.partition()),
+                                GroupPosition.fromStored(offset.offset(), -1, offset.metadata())));
         return peers.flow()
                 .each(byGroup.keySet(), PushPeers.GROUPS_AT_ONCE, group -> restore(group, byGroup.get(group)))
                 .thenApply(all -> Stream.concat(

@@ -109,7 +109,7 @@ final class HandoverCommand implements Runnable {
                 .failure()
                 .or(() -> Optional.ofNullable(verdict.cause()))
                 .or(() -> Optional.ofNullable(mirror.config().exclude().excludedBy(topic.name()))
-                        .map(StatusCode.EXCLUDED_BY_RULE::of))
+                        .map(StatusCode.EXCLUDED_BY_RULE::about))
                 .or(new HandoverRetention(peers, operation, topic)::obstacle);
     }
 
@@ -148,7 +148,7 @@ final class HandoverCommand implements Runnable {
                                                     ? halt.notice()
                                                     : StatusCode.HANDOVER_CANCELLED
                                                             .of()
-                                                            .with("reason", Texts.reason(failure))));
+                                                            .with("reason", Texts.why(failure))));
                                     return null;
                                 }))
                 .thenCompose(checked -> refuseUnlessForced(groups::missingAcls))
@@ -217,7 +217,7 @@ final class HandoverCommand implements Runnable {
                         notices.get(topic.name()).addAll(peers.foreignConfigs(topic, configs));
                         if (!changes.isEmpty()) {
                             notices.get(topic.name())
-                                    .add(StatusCode.HANDOVER_CONFIGS.of(TargetConfigs.describe(changes)));
+                                    .add(StatusCode.HANDOVER_CONFIGS.of("configs", TargetConfigs.describe(changes)));
                         }
                     });
                 });
@@ -237,7 +237,7 @@ final class HandoverCommand implements Runnable {
                                                         topic.name(),
                                                         StatusCode.HANDOVER_CANCELLED
                                                                 .of()
-                                                                .with("reason", Texts.reason(failure))))));
+                                                                .with("reason", Texts.why(failure))))));
     }
 
     /** An application's topics must not end up on different clusters, so one refusal applies to all. */
@@ -335,7 +335,7 @@ final class HandoverCommand implements Runnable {
                                 ? stages.pending(name, Push.Stage.HANDED_OVER)
                                 : StatusCode.SUPERSEDED.of()));
             } else if (pending.isPresent()) {
-                refusals.add(PushResults.refused(name, StatusCode.HANDOVER_AWAITS_TOPIC.of(pending.get())));
+                refusals.add(PushResults.refused(name, StatusCode.HANDOVER_AWAITS_TOPIC.of("other", pending.get())));
             }
         }
     }

@@ -133,7 +133,7 @@ record HandoverEnd(PushPeers peers, PushedTopic topic) {
                                         && status.description().sourceOffset() == end);
                 if (!own) {
                     throw new Halt(StatusCode.PUSH_DIFFERS
-                            .of(Math.min(end, endOffset(id)), "its log now ends at offset " + end)
+                            .of("offset", Math.min(end, endOffset(id)), "reason", "its log now ends at offset " + end)
                             .with(Notice.SUBJECTS, id));
                 }
             }

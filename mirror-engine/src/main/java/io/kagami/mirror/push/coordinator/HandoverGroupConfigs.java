@@ -84,8 +84,11 @@ final class HandoverGroupConfigs {
         if (overrides == null) {
             return completedFuture(null);
         }
-        different.entrySet().removeIf(each -> each.getValue()
-                .equals(overrides.getOrDefault(each.getKey(), found.defaults().get(each.getKey()))));
+        different
+                .entrySet()
+                .removeIf(each -> each.getValue()
+                        .equals(overrides.getOrDefault(
+                                each.getKey(), found.defaults().get(each.getKey()))));
         Map<String, String> settable = new TreeMap<>(different);
         settable.keySet()
                 .removeIf(key -> overrides.containsKey(key) || !found.defaults().containsKey(key));
@@ -108,6 +111,6 @@ final class HandoverGroupConfigs {
                         (key, value) -> named.add(Printable.of(group) + " (" + key + "=" + Printable.of(value) + ")")));
         return named.isEmpty()
                 ? Stream.empty()
-                : Stream.of(StatusCode.HANDOVER_GROUP_CONFIGS.of(Texts.named(named, text -> text)));
+                : Stream.of(StatusCode.HANDOVER_GROUP_CONFIGS.of("groups", Texts.named(named, text -> text)));
     }
 }

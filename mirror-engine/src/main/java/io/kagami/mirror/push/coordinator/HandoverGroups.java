@@ -125,7 +125,10 @@ final class HandoverGroups {
         return denied().thenApply(names -> Optional.of(names)
                 .filter(denied -> !denied.isEmpty())
                 .map(denied -> StatusCode.PUSH_DENIED.of(
-                        AclOperation.READ, "the groups " + Texts.named(denied, Printable::of))));
+                        "operations",
+                        AclOperation.READ,
+                        "resource",
+                        "the groups " + Texts.named(denied, Printable::of))));
     }
 
     /** The groups whose offsets the principal may not commit. */
@@ -207,7 +210,7 @@ final class HandoverGroups {
                                                     throw new CompletionException(Causes.of(failure));
                                                 }
                                                 failures.add(StatusCode.HANDOVER_COMMIT_FAILED.of(
-                                                        Printable.of(group), Texts.reason(failure)));
+                                                        "group", Printable.of(group), "reason", Texts.why(failure)));
                                                 return null;
                                             })))
                     .thenCompose(committed -> configs.copy(groups, current))
@@ -216,7 +219,7 @@ final class HandoverGroups {
                         if (!again.equals(groups) && !force) {
                             throw new Refused(
                                     Errors.UNSTABLE_OFFSET_COMMIT.code(),
-                                    "a group is still committing offsets on this cluster; stop its consumers");
+                                    "a group is still committing offsets; stop its consumers");
                         }
                         return failures;
                     });

@@ -36,9 +36,11 @@ record HandoverRetention(PushPeers peers, Operation operation, PushedTopic topic
     Optional<Notice> obstacle() {
         List<String> shorter = peers.configs(topic).last().shorterRetention();
         boolean undo = operation.request().selection().permits().contains(Permit.UNDO);
-        return acceptable().filter(cause -> !isAccepted()).or(() -> PushResults.naming(
-                        StatusCode.HANDOVER_DELETES, undo ? UndoTarget.conflicts(shorter) : shorter)
-                .findAny());
+        return acceptable()
+                .filter(cause -> !isAccepted())
+                .or(() -> PushResults.naming(
+                                StatusCode.HANDOVER_DELETES, undo ? UndoTarget.conflicts(shorter) : shorter)
+                        .findAny());
     }
 
     /** The obstacle that {@code --accept-config} overrides. */
@@ -59,7 +61,7 @@ record HandoverRetention(PushPeers peers, Operation operation, PushedTopic topic
         boolean revivesPolicy =
                 SourcePolicy.isReplaced(local) && destructive.containsKey(TopicConfig.CLEANUP_POLICY_CONFIG);
         return (hasHistory || revivesPolicy) && !destructive.isEmpty()
-                ? Optional.of(StatusCode.HANDOVER_SHORTENS_RETENTION.of(TargetConfigs.describe(destructive)))
+                ? Optional.of(StatusCode.HANDOVER_SHORTENS_RETENTION.of("configs", TargetConfigs.describe(destructive)))
                 : Optional.empty();
     }
 
@@ -77,8 +79,8 @@ record HandoverRetention(PushPeers peers, Operation operation, PushedTopic topic
         return Stages.map(
                 new PartitionLeaders(peers.mirror(), peers.nodes())
                         .countRemovals(starts, RetentionRules.cleaningValues(peers.localConfigs(topic.name()))),
-                count -> Optional.of(StatusCode.ACCEPT_REMOVES_AT_MOST.of(older + count.records())),
-                failure -> Optional.of(StatusCode.ACCEPT_NOT_COUNTED.of(Texts.reason(failure))));
+                count -> Optional.of(StatusCode.ACCEPT_REMOVES_AT_MOST.of("records", older + count.records())),
+                failure -> Optional.of(StatusCode.ACCEPT_NOT_COUNTED.of("reason", Texts.reason(failure))));
     }
 
     /** Fails if its markers take a partition above its size limit on the target, or overfill a segment. */
@@ -104,7 +106,8 @@ record HandoverRetention(PushPeers peers, Operation operation, PushedTopic topic
             for (MirrorPartition id : topic.partitions()) {
                 long bytes = sizes.getOrDefault(new TopicPartition(id.topic(), id.partition()), 0L);
                 if (inflated.contains(id) && bytes > limit.getAsLong()) {
-                    throw new Halt(StatusCode.PUSH_EXCEEDS_RETENTION.of(id.partition(), bytes, limit.getAsLong()));
+                    throw new Halt(StatusCode.PUSH_EXCEEDS_RETENTION.of(
+                            "partition", id.partition(), "bytes", bytes, "limit", limit.getAsLong()));
                 } else if (crowded.contains(id)) {
                     traces(id)
                             .overflow(id.partition(), bytes, last.segmentBytes())

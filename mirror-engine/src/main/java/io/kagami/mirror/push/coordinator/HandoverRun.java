@@ -15,6 +15,7 @@ import io.kagami.mirror.push.core.Push.Stage;
 import io.kagami.mirror.status.PushStatus;
 import io.kagami.protocol.status.MirrorOperation.State;
 import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.Reason;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -195,8 +196,10 @@ final class HandoverRun implements Steps<HandoverState> {
                 // A failover can need the group offsets before a sync has flushed them.
                 .thenCompose(all -> peers.flow().on(peers.mirror().groups().flush()))
                 .thenCompose(all -> peers.flow()
-                        .each(topics, PushPeers.TOPICS_AT_ONCE, topic -> new HandoverEnd(peers, topic)
-                                .checkEnds(false)))
+                        .each(
+                                topics,
+                                PushPeers.TOPICS_AT_ONCE,
+                                topic -> new HandoverEnd(peers, topic).checkEnds(false)))
                 .thenCompose(all -> requireNoLag(topics));
     }
 
@@ -255,13 +258,13 @@ final class HandoverRun implements Steps<HandoverState> {
                                         status.description().destinationStartOffset())))
                 .sum();
         return StatusCode.HANDOVER_LAG
-                .of(offsets)
+                .of("offsets", offsets)
                 .with(
                         "reason",
                         statuses.stream()
                                 .flatMap(status -> status.description().notes().stream()
                                         .filter(note -> !note.is(StatusCode.PUSH_SKIPPED))
-                                        .map(note -> status.id() + ": " + note.text()))
+                                        .map(note -> Reason.of(context -> status.id() + ": " + note.text(context))))
                                 .findFirst()
                                 .orElse(null));
     }

@@ -73,7 +73,7 @@ record NewTopicPlan(PushPeers peers, LocalTopic local, DestinationConfigs own, T
         int brokers = target.brokers().size();
         OptionalInt former = SourceReplicas.of(own());
         if (returns() && former.orElse(0) > brokers) {
-            throw new Halt(StatusCode.PUSH_TOO_FEW_BROKERS.of(former.getAsInt(), brokers));
+            throw new Halt(StatusCode.PUSH_TOO_FEW_BROKERS.of("replicas", former.getAsInt(), "brokers", brokers));
         } else if (undo && former.isPresent()) {
             return former.getAsInt();
         }
@@ -89,7 +89,7 @@ record NewTopicPlan(PushPeers peers, LocalTopic local, DestinationConfigs own, T
 
         int former = SourceReplicas.of(own()).orElse(0);
         return StatusCode.PUSH_CREATES
-                .of(local.partitions(), template.replicas())
+                .of("partitions", local.partitions(), "replicas", template.replicas())
                 .with("side", undo ? "source" : "target")
                 .with("configs", overrides.isEmpty() ? null : TargetConfigs.describe(overrides))
                 .with("former", former > template.replicas() ? former : null);

@@ -32,7 +32,7 @@ record OriginCheck(PushPeers peers, LocalTopic local, boolean named) {
     }
 
     private Notice origin() {
-        return StatusCode.PUSH_ORIGIN.of(origins().describe(local));
+        return StatusCode.PUSH_ORIGIN.of("origin", origins().describe(local));
     }
 
     /**
@@ -50,7 +50,7 @@ record OriginCheck(PushPeers peers, LocalTopic local, boolean named) {
                     peers.mirror().cluster().localCreationIndex(local.name()).isEmpty();
             return Optional.of(
                     !named || (blocked && mirrored)
-                            ? StatusCode.PUSH_OTHER_TOPIC.of(origins().describe(local))
+                            ? StatusCode.PUSH_OTHER_TOPIC.of("origin", origins().describe(local))
                             : Consequence.LOSES.mark(origin()));
         });
     }

@@ -112,8 +112,9 @@ final class PushCommand implements Runnable {
                 .retry(operation.isResumed() ? PushPeers.RETRY_MS : 0, this::countSalvageFiles)
                 .handle((files, failure) -> {
                     if (failure == null && files > 0) {
-                        operation.warn(
-                                StatusCode.PUSH_SALVAGED_EARLIER.of(files).with("mirror", mirror.name()));
+                        operation.warn(StatusCode.PUSH_SALVAGED_EARLIER
+                                .of("files", files)
+                                .with("mirror", mirror.name()));
                     } else if (failure != null) {
                         operation.warn("the ledger was not checked for the kept records of earlier attempts: "
                                 + Texts.reason(failure));
@@ -222,9 +223,9 @@ final class PushCommand implements Runnable {
             throw new Halt(verdict.cause());
         } else if (rule != null) {
             // The mirror would not copy it back after the handover.
-            throw new Halt(StatusCode.EXCLUDED_BY_RULE.of(rule));
+            throw new Halt(StatusCode.EXCLUDED_BY_RULE.of("rule", rule));
         } else if (mirror.isBuffer() && request.permits().contains(Permit.RECREATE)) {
-            throw new Halt(StatusCode.NOT_ON_BUFFER.of("push a topic again from its start"));
+            throw new Halt(StatusCode.NOT_ON_BUFFER.of("action", "push a topic again from its start"));
         }
         requireNoEarlierStart(local.name());
         return (request.permits().contains(Permit.UNDO)

@@ -27,8 +27,8 @@ record PushOutlook(List<PushCalls.Outlook> partitions) {
         return last.isCompacted()
                         && !TargetCleaner.KAGAMI.equals(noFillers)
                         && partitions.stream().anyMatch(PushCalls.Outlook::gaps)
-                ? Optional.of(
-                        StatusCode.PUSH_NEEDS_CLEANER.of(noFillers == null ? Traces.YOUNG_GAPS : noFillers.reason()))
+                ? Optional.of(StatusCode.PUSH_NEEDS_CLEANER.of(
+                        "reason", noFillers == null ? Traces.YOUNG_GAPS : noFillers.reason()))
                 : Optional.empty();
     }
 
@@ -53,7 +53,7 @@ record PushOutlook(List<PushCalls.Outlook> partitions) {
                 .max()
                 .orElse(0);
         return bytes > last.segmentBytes()
-                ? Optional.of(StatusCode.PUSH_RECORD_TOO_LARGE.of(bytes, last.segmentBytes()))
+                ? Optional.of(StatusCode.PUSH_RECORD_TOO_LARGE.of("bytes", bytes, "limit", last.segmentBytes()))
                 : Optional.empty();
     }
 }

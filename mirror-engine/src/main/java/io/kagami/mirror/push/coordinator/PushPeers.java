@@ -179,7 +179,7 @@ record PushPeers(
         Map<String, String> changed = configChanges(topic).byOthers(current);
         return changed.isEmpty()
                 ? List.of()
-                : List.of(StatusCode.PUSH_CONFIGS_CHANGED.of(TargetConfigs.describe(changed)));
+                : List.of(StatusCode.PUSH_CONFIGS_CHANGED.of("configs", TargetConfigs.describe(changed)));
     }
 
     CompletableFuture<Void> change(List<LocalPushes.StageChange> changes) {
@@ -208,7 +208,7 @@ record PushPeers(
     static void requireNoMorePartitions(PushedTopic topic, int onTarget) {
         if (onTarget > topic.partitions().size()) {
             throw new Halt(StatusCode.PUSH_MORE_PARTITIONS.of(
-                    onTarget, topic.partitions().size()));
+                    "target", onTarget, "partitions", topic.partitions().size()));
         }
     }
 

@@ -34,6 +34,7 @@ import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.client.admin.MetadataCalls;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.PushCost;
+import io.kagami.protocol.status.Reason;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.Traces;
 import java.util.ArrayList;
@@ -151,11 +152,13 @@ final class PushPlan {
                                 peers.mirror().cluster(),
                                 peers.client().cluster().pinned())
                         .isOtherSource(local.mirror())) {
-            throw new Halt(StatusCode.PUSH_TO_SOURCE.of(local.mirror()));
+            throw new Halt(StatusCode.PUSH_TO_SOURCE.of("mirror", local.mirror()));
         } else if (target.exists() && target.id().equals(Uuid.ZERO_UUID)) {
-            refusals.add(StatusCode.PUSH_UNSUPPORTED.of("the topic has no ID; raise inter.broker.protocol.version"));
+            refusals.add(StatusCode.PUSH_UNSUPPORTED.of(
+                    "reason", "the topic has no ID; raise inter.broker.protocol.version"));
         } else if (target.partitions() > local.partitions() && !(undo && mayRecreate)) {
-            refusals.add(StatusCode.PUSH_MORE_PARTITIONS.of(target.partitions(), local.partitions()));
+            refusals.add(StatusCode.PUSH_MORE_PARTITIONS.of(
+                    "target", target.partitions(), "partitions", local.partitions()));
             if (target.allows(AclOperation.READ)) {
                 return peers.logsOf(target).thenAccept(found -> logs = found);
             }
@@ -263,8 +266,8 @@ final class PushPlan {
                             .flatMap(Push::divergence)
                             .or(() -> taken(target))
                             .or(this::otherShape)
-                            .or(() -> Optional.of(
-                                            StatusCode.PUSH_MORE_PARTITIONS.of(target.partitions(), local.partitions()))
+                            .or(() -> Optional.of(StatusCode.PUSH_MORE_PARTITIONS.of(
+                                            "target", target.partitions(), "partitions", local.partitions()))
                                     .filter(cause -> target.partitions() > local.partitions()))
                             .stream()
                             .toList();
@@ -290,7 +293,9 @@ final class PushPlan {
     Optional<Notice> taken(Topic found) {
         return found.replicas() < template.replicas()
                 ? Optional.of(StatusCode.PUSH_TOPIC_TAKEN.of(
+                        "replicas",
                         template.replicas(),
+                        "configs",
                         TargetConfigs.describe(template.configs().overrides())))
                 : Optional.empty();
     }
@@ -334,7 +339,7 @@ final class PushPlan {
             }
             if (!partitions.isEmpty()) {
                 throw new Halt(StatusCode.PUSH_ACTIVE_WRITERS
-                        .of(Texts.named(partitions, String::valueOf))
+                        .of("partitions", Texts.named(partitions, String::valueOf))
                         .with("producers", producers.isEmpty() ? null : Texts.named(producers, String::valueOf)));
             }
         });
@@ -345,7 +350,8 @@ final class PushPlan {
         return new TargetWriters(peers, local, target.id()).find(logs).thenAccept(found -> {
             writers = found;
             if (!undo && !found.producers().haveStopped()) {
-                throw new Halt(StatusCode.PUSH_SLOW_WRITERS.of(found.producers().quietSeconds()));
+                throw new Halt(StatusCode.PUSH_SLOW_WRITERS.of(
+                        "seconds", found.producers().quietSeconds()));
             }
         });
     }
@@ -428,7 +434,8 @@ final class PushPlan {
         List<Integer> filled =
                 partitionsWhere(survey -> survey.start().fillers().pending());
         if (noFillers != null && !filled.isEmpty()) {
-            obstacles.add(StatusCode.PUSH_FILLERS_UNSWEPT.of(Texts.named(filled, String::valueOf), noFillers.reason()));
+            obstacles.add(StatusCode.PUSH_FILLERS_UNSWEPT.of(
+                    "partitions", Texts.named(filled, String::valueOf), "reason", noFillers.reason()));
         }
         boolean suspect = mayRecreate
                 || HeldRecords.marked(peers.localConfigs(local.name())).any();
@@ -483,7 +490,8 @@ final class PushPlan {
                 .forEach(notices::add);
         if (target.partitions() < local.partitions()) {
             needed.add(AclOperation.ALTER);
-            notices.add(StatusCode.PUSH_ADDS_PARTITIONS.of(target.partitions(), local.partitions()));
+            notices.add(StatusCode.PUSH_ADDS_PARTITIONS.of(
+                    "target", target.partitions(), "partitions", local.partitions()));
         }
         return completedFuture(null);
     }
@@ -491,7 +499,7 @@ final class PushPlan {
     private CompletableFuture<Void> recreate(Notice reason) {
         recreates = true;
         needed.add(AclOperation.DELETE);
-        notices.add(StatusCode.PUSH_RECREATES.of(reason.cause()));
+        notices.add(StatusCode.PUSH_RECREATES.of("reason", Reason.of(reason::cause)));
         if (isReplaced()) {
             template = newTopic().from(template);
             notices.add(newTopic().notice(template));
@@ -576,7 +584,7 @@ final class PushPlan {
                 })
                 .thenAccept(passed -> {
                     if (!passed.ofPush().isEmpty()) {
-                        notices.add(StatusCode.PUSH_CONFIGS.of(TargetConfigs.describe(passed.ofPush())));
+                        notices.add(StatusCode.PUSH_CONFIGS.of("configs", TargetConfigs.describe(passed.ofPush())));
                     }
                     new ConfigDiff(last, passed.after()).notice(target.exists()).ifPresent(notices::add);
                 });
@@ -594,7 +602,7 @@ final class PushPlan {
 
     private void addCosts() {
         if (template.configs().hasOldFormat()) {
-            refusals.add(StatusCode.PUSH_UNSUPPORTED.of("raise the topic's message.format.version"));
+            refusals.add(StatusCode.PUSH_UNSUPPORTED.of("reason", "raise the topic's message.format.version"));
         }
         if (!refusals.isEmpty()) {
             return;
@@ -607,7 +615,7 @@ final class PushPlan {
                 // A buffer has only the start of each log.
                 && (peers.mirror().isBuffer()
                         || surveys.stream().anyMatch(survey -> survey.cost().holes() > 1))) {
-            notices.add(StatusCode.PUSH_NO_FILLERS.of(noFillers.reason()));
+            notices.add(StatusCode.PUSH_NO_FILLERS.of("reason", noFillers.reason()));
         }
         cost.overload(roundTripMs).ifPresent(notices::add);
         if (cost.leading() > 0) {

@@ -44,6 +44,6 @@ final class PushResults {
     static Stream<Notice> naming(StatusCode code, Collection<?> items) {
         return items.isEmpty()
                 ? Stream.empty()
-                : Stream.of(code.of(Texts.named(items, item -> Printable.of(item.toString()))));
+                : Stream.of(code.about(Texts.named(items, item -> Printable.of(item.toString()))));
     }
 }

@@ -20,6 +20,7 @@ import io.kagami.mirror.push.core.TargetConfigs;
 import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.status.MirrorOperation;
 import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.Reason;
 import io.kagami.protocol.status.StatusCode;
 import java.util.Collection;
 import java.util.Collections;
@@ -51,7 +52,7 @@ final class PushStages {
     private final Sweeps sweeps;
     private final Map<String, Operation> claims = new HashMap<>();
     private final Set<String> busy = new HashSet<>();
-    private final Map<String, String> problems = new TreeMap<>();
+    private final Map<String, Reason> problems = new TreeMap<>();
 
     /** By topic, the ID of each push whose handover is complete on the target. A frozen cluster cannot copy the records back, so it keeps its own. */
     private final Map<String, Long> kept = new TreeMap<>();
@@ -74,7 +75,10 @@ final class PushStages {
                     other.request().kind() == MirrorOperation.Kind.HANDOVER
                             ? StatusCode.HANDOVER_RUNNING.of()
                             : StatusCode.PUSH_STARTING.of(
-                                    other.request().id(), peers.mirror().name()));
+                                    "operation",
+                                    other.request().id(),
+                                    "mirror",
+                                    peers.mirror().name()));
         });
         List<String> claimed = operation.request().isDryRun() ? List.of() : List.copyOf(topics);
         claimed.forEach(topic -> claims.put(topic, operation));
@@ -123,7 +127,7 @@ final class PushStages {
                             .orElse(completedFuture(null))
                             .thenApply(done -> 0L))
                     .exceptionally(failure -> {
-                        problems.put(name, Texts.reason(failure));
+                        problems.put(name, Texts.why(failure));
                         return RETRY_MS;
                     })
                     .thenCompose(peers.flow()::delay)
@@ -189,7 +193,7 @@ final class PushStages {
         changes.keySet().removeAll(foreign.keySet());
         foreign.keySet().retainAll(PushConfigs.ALTERING_RECORDS);
         if (!foreign.isEmpty()) {
-            throw new Halt(StatusCode.PUSH_CONFIGS_CONFLICT.of(TargetConfigs.describe(foreign)));
+            throw new Halt(StatusCode.PUSH_CONFIGS_CONFLICT.of("configs", TargetConfigs.describe(foreign)));
         }
         return changes;
     }
@@ -331,10 +335,12 @@ final class PushStages {
                 || stage.isSweep()
                 || (sweeps.isOverdue(topic) && !problems.containsKey(topic))) {
             return StatusCode.PUSH_SWEEP_STALLED.of(
-                    problems.getOrDefault(topic, "its cleaner has not finished in time, and the sweep is repeated"));
+                    "reason",
+                    problems.getOrDefault(
+                            topic, Reason.plain("its cleaner has not finished in time, and the sweep is repeated")));
         }
         return (stage.isReadOnly() ? StatusCode.HANDOVER_PENDING : StatusCode.PUSH_PENDING)
-                .of(problems.getOrDefault(topic, "a request is in progress"));
+                .of("reason", problems.getOrDefault(topic, Reason.plain("a request is in progress")));
     }
 
     boolean hasProblem(String topic) {

@@ -191,7 +191,7 @@ record PushStart(PushPeers peers, Operation operation, LocalTopic local, boolean
                             steps.stream().mapToLong(BackupStep::backedUp).sum();
                     if (backedUp > 0) {
                         plan.add(StatusCode.PUSH_BACKED_UP
-                                .of(backedUp)
+                                .of("records", backedUp)
                                 .with("mirror", peers.mirror().name()));
                     }
                     List<SalvageStep> all =
@@ -199,7 +199,7 @@ record PushStart(PushPeers peers, Operation operation, LocalTopic local, boolean
                     long records = all.stream().mapToLong(SalvageStep::records).sum();
                     if (records > 0) {
                         plan.add(StatusCode.PUSH_SALVAGED
-                                .of(records)
+                                .of("records", records)
                                 .with("mirror", peers.mirror().name()));
                     }
                     return all.stream().map(SalvageStep::commonOffset).toList();
@@ -214,11 +214,11 @@ record PushStart(PushPeers peers, Operation operation, LocalTopic local, boolean
         if (!grown.isEmpty()
                 && plan.earlier().isEmpty()
                 && peers.mirror().pushed(local.name()).isEmpty()) {
-            throw new Halt(StatusCode.PUSH_ACTIVE_WRITERS.of(Texts.named(grown, String::valueOf)));
+            throw new Halt(StatusCode.PUSH_ACTIVE_WRITERS.of("partitions", Texts.named(grown, String::valueOf)));
         }
         if (grown.stream().anyMatch(partition -> partition >= local.partitions())
                 || (!kept.complete() && ends.stream().skip(local.partitions()).anyMatch(end -> end > 0))) {
-            throw new Halt(StatusCode.PUSH_MORE_PARTITIONS.of(ends.size(), local.partitions()));
+            throw new Halt(StatusCode.PUSH_MORE_PARTITIONS.of("target", ends.size(), "partitions", local.partitions()));
         }
     }
 
@@ -341,7 +341,8 @@ record PushStart(PushPeers peers, Operation operation, LocalTopic local, boolean
                     if (before.filter(push -> push.isActive()
                                     && !push.mirror().equals(peers.mirror().name()))
                             .isPresent()) {
-                        throw new Halt(StatusCode.TOPIC_PUSHED.of(before.get().mirror()));
+                        throw new Halt(StatusCode.TOPIC_PUSHED.of(
+                                "mirror", before.get().mirror()));
                     } else if (before.filter(push -> push.isActive()
                                     && push.target()
                                             .topicId()

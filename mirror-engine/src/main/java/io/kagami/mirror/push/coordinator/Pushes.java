@@ -35,6 +35,7 @@ import io.kagami.protocol.MirrorMessages.VerifyRange;
 import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.PushState;
+import io.kagami.protocol.status.Reason;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -224,7 +225,7 @@ public final class Pushes {
     /** The remedy of a push's own failure would take the topic away from its undo. */
     private static Notice shown(MirrorContext mirror, MirrorPartition id, Notice failure) {
         return mirror.isStoppedByUndo(id.topic())
-                ? StatusCode.UNDO_WRITE_FAILED.of(failure.cause()).causedBy(List.of(failure))
+                ? StatusCode.UNDO_WRITE_FAILED.of("reason", failure.cause()).causedBy(List.of(failure))
                 : failure;
     }
 
@@ -278,8 +279,10 @@ public final class Pushes {
         return failed.entrySet().stream()
                 .findFirst()
                 .map(first -> StatusCode.PUSH_FAILED.of(
+                        "partitions",
                         Texts.named(failed.keySet(), MirrorPartition::toString),
-                        shown(mirror, first.getKey(), first.getValue()).text()));
+                        "reason",
+                        Reason.of(shown(mirror, first.getKey(), first.getValue())::text)));
     }
 
     /** The ranges whose visible records must be equal. */

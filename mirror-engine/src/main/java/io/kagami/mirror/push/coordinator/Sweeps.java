@@ -111,7 +111,7 @@ final class Sweeps {
     private PushConfigs requireCompacted(PushedTopic topic) {
         PushConfigs configs = peers.configs(topic);
         if (!PushConfigs.toleratesSweep(configs.last(), topic.push().isAllPushed())) {
-            throw new Refused(Errors.INVALID_CONFIG.code(), "the topic's compaction has changed on this cluster");
+            throw new Refused(Errors.INVALID_CONFIG.code(), "the topic's compaction has changed");
         }
         return configs;
     }

@@ -63,8 +63,9 @@ final class TargetAccess {
         }
         return listing()
                 .thenApply(listed -> listed.map(target -> compare(target, local.snapshot()))
-                        .orElse(List.of(StatusCode.TARGET_ALLOWS_MORE.of("it has no authorizer"))))
-                .exceptionally(failure -> List.of(StatusCode.TARGET_ACLS_NOT_LISTED.of(Texts.reason(failure))));
+                        .orElse(List.of(StatusCode.TARGET_ALLOWS_MORE.of("differences", "it has no authorizer"))))
+                .exceptionally(
+                        failure -> List.of(StatusCode.TARGET_ACLS_NOT_LISTED.of("reason", Texts.reason(failure))));
     }
 
     /** Fails with a {@link Halt} if the push would give the topic's records to a reader that this cluster keeps from them. */
@@ -78,8 +79,11 @@ final class TargetAccess {
     /** The refusal of the first such topic. The ACLs of either cluster may have changed since its push began. */
     CompletableFuture<Optional<Notice>> exposure() {
         return peers.flow()
-                .each(topics, PushPeers.TOPICS_AT_ONCE, topic -> exposure(topic)
-                        .thenApply(found -> found.map(cause -> cause.with(Notice.SUBJECTS, topic))))
+                .each(
+                        topics,
+                        PushPeers.TOPICS_AT_ONCE,
+                        topic -> exposure(topic)
+                                .thenApply(found -> found.map(cause -> cause.with(Notice.SUBJECTS, topic))))
                 .thenApply(all -> all.stream().flatMap(Optional::stream).findFirst());
     }
 
@@ -93,7 +97,7 @@ final class TargetAccess {
                         listing(),
                         listed -> listed.map(acls -> missingDenies(topic, acls)).orElseGet(() -> openTarget(target)),
                         failure -> unknownTarget(target, failure)))
-                .thenApply(leak -> leak.map(StatusCode.PUSH_TARGET_OPEN::of));
+                .thenApply(leak -> leak.map(StatusCode.PUSH_TARGET_OPEN::about));
     }
 
     private Optional<String> missingDenies(String topic, SourceAcls target) {
@@ -161,10 +165,10 @@ final class TargetAccess {
                                 scope),
                         "has",
                         "lacks")
-                .map(StatusCode.TARGET_ALLOWS_MORE::of)
+                .map(StatusCode.TARGET_ALLOWS_MORE::about)
                 .ifPresent(notices::add);
         describe(AccessComparison.of(target, own, scope), "lacks", "has")
-                .map(StatusCode.TARGET_ALLOWS_LESS::of)
+                .map(StatusCode.TARGET_ALLOWS_LESS::about)
                 .ifPresent(notices::add);
         return notices;
     }

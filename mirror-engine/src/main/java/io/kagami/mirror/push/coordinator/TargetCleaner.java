@@ -18,7 +18,7 @@ record TargetCleaner(PushPeers peers) {
     private static final String THREADS = "log.cleaner.threads";
 
     /** The one reason that no operator can remove. */
-    static final Obstacle KAGAMI = new Obstacle("the target is a Kagami cluster");
+    static final Obstacle KAGAMI = new Obstacle("the target runs Kagami");
 
     static final Obstacle IN_USE = new Obstacle("consumers may already read the topic, and would get fillers");
 

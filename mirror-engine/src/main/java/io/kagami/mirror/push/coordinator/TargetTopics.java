@@ -125,7 +125,8 @@ public record TargetTopics(TargetClient client) {
         return client.sendToAny(LogCalls.initProducerId(null, Integer.MAX_VALUE))
                 .thenApply(result -> {
                     if (result.error() == Errors.CLUSTER_AUTHORIZATION_FAILED) {
-                        throw new Halt(StatusCode.PUSH_DENIED.of(AclOperation.IDEMPOTENT_WRITE, "the cluster"));
+                        throw new Halt(StatusCode.PUSH_DENIED.of(
+                                "operations", AclOperation.IDEMPOTENT_WRITE, "resource", "the cluster"));
                     }
                     return TargetClient.value(ApiKeys.INIT_PRODUCER_ID, result).id();
                 });

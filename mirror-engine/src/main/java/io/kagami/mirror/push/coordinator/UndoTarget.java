@@ -99,17 +99,20 @@ public final class UndoTarget {
         TargetConfigs configs = template(copy, state).configs();
         List<String> conflicts = conflicts(new FinalConfigs(configs, own, false).shorterRetention());
         if (state.topic().exists() && state.topic().id().equals(Uuid.ZERO_UUID)) {
-            throw new Halt(StatusCode.PUSH_UNSUPPORTED.of("the topic has no ID; raise inter.broker.protocol.version"));
+            throw new Halt(StatusCode.PUSH_UNSUPPORTED.of(
+                    "reason", "the topic has no ID; raise inter.broker.protocol.version"));
         }
         if (configs.hasOldFormat()) {
-            throw new Halt(StatusCode.PUSH_UNSUPPORTED.of("raise the topic's message.format.version"));
+            throw new Halt(StatusCode.PUSH_UNSUPPORTED.of("reason", "raise the topic's message.format.version"));
         }
         if (!conflicts.isEmpty()) {
-            throw new Halt(StatusCode.HANDOVER_DELETES.of(Texts.some(conflicts)));
+            throw new Halt(StatusCode.HANDOVER_DELETES.of("configs", Texts.some(conflicts)));
         }
         if (template(copy, state).replicas() > state.topic().brokers().size()) {
-            throw new Halt(StatusCode.UNDO_NOT_BEGUN.of("the topic has "
-                    + state.topic().replicas() + " replicas, and fewer brokers of the source are running"));
+            throw new Halt(StatusCode.UNDO_NOT_BEGUN.of(
+                    "reason",
+                    "the topic has " + state.topic().replicas()
+                            + " replicas, and fewer brokers of the source are running"));
         }
         return new UndoRights(peers, copy, state.topic())
                 .require()
@@ -158,7 +161,9 @@ public final class UndoTarget {
     /** Says with which replicas and overrides a deleted or recreated topic returns. */
     public Notice creation(TopicCopy copy, State state) {
         if (SourceReplicas.of(configsOf(copy)).isEmpty()) {
-            return StatusCode.UNDO_LACKS_SETTINGS.of();
+            return StatusCode.COMMAND_NOTE.of(
+                    "reason",
+                    "the topic was lost before the upgrade of Kagami, which therefore does not know its replication factor or excluded configs; check them on the source afterwards");
         }
         Template template = template(copy, state);
         Map<String, String> lasting = new TreeMap<>(template.configs().overrides());

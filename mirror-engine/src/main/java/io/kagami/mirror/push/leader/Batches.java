@@ -79,7 +79,7 @@ record Batches(List<Batch> all, long nextOffset) {
             }
             return read;
         } catch (MalformedRecords e) {
-            throw new Halt(StatusCode.PUSH_UNREADABLE.of(from, e.getMessage()));
+            throw new Halt(StatusCode.PUSH_UNREADABLE.of("offset", from, "reason", e.getMessage()));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -206,7 +206,7 @@ final class ChunkEncoder {
                 addAll(batches);
             }
         } catch (MalformedRecords e) {
-            throw new Halt(StatusCode.PUSH_UNREADABLE.of(offset, e.getMessage()));
+            throw new Halt(StatusCode.PUSH_UNREADABLE.of("offset", offset, "reason", e.getMessage()));
         }
         long markers =
                 writes.stream().filter(Write::isMarkers).mapToLong(Write::count).sum();

@@ -26,9 +26,10 @@ record Deletions(int partition, DestinationConfigs configs, boolean buffer, long
         boolean sourceDeleted = local.deletedOffset() >= local.view().startOffset();
         if (buffer && target.endOffset() < local.view().startOffset() && !sourceDeleted) {
             if (local.deletedOffset() < 0) {
-                throw TargetCheck.notYet("the partition's mirror has not reached its source yet");
+                throw TargetCheck.notYet("the partition's source has not been reached yet");
             }
-            return Optional.of(StatusCode.PUSH_TARGET_TRUNCATED.of(local.view().startOffset(), target.endOffset()));
+            return Optional.of(StatusCode.PUSH_TARGET_TRUNCATED.of(
+                    "previous", local.view().startOffset(), "offset", target.endOffset()));
         }
         // A buffer's start says nothing about what the target must have.
         long retained = buffer ? local.deletedOffset() : local.view().startOffset();
@@ -36,14 +37,14 @@ record Deletions(int partition, DestinationConfigs configs, boolean buffer, long
                 && target.startOffset() > Math.max(retained, origin.fillOffset())
                 && (target.startOffset() > origin.commonOffset() || !hasExpired(local, target.startOffset()))) {
             // After a handover, this cluster would follow the target's log start offset and delete the only copy.
-            return Optional.of(StatusCode.PUSH_HISTORY_MISSING.of(partition));
+            return Optional.of(StatusCode.PUSH_HISTORY_MISSING.of("partitions", partition));
         }
         boolean hasRecords = target.endOffset() > Math.max(target.startOffset(), origin.fillOffset());
         boolean compacted = local.view().removals().endOffset()
                 > Math.max(target.endOffset(), progress.compaction().leastOffset());
         boolean deleted = isCompacted() && local.view().startOffset() > target.endOffset() && !sourceDeleted;
         return hasRecords && (compacted || deleted)
-                ? Optional.of(StatusCode.PUSH_TOMBSTONES_GONE.of(partition))
+                ? Optional.of(StatusCode.PUSH_TOMBSTONES_GONE.of("partitions", partition))
                 : Optional.empty();
     }
 

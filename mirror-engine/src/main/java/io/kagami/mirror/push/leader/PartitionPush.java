@@ -315,7 +315,7 @@ final class PartitionPush {
             if (cause instanceof TargetCheck.MirrorBehind) {
                 retrying = StatusCode.PUSH_AWAITS_MIRROR.of();
             } else {
-                retrying = StatusCode.PUSH_RETRYING.of(Texts.reason(cause));
+                retrying = StatusCode.PUSH_RETRYING.of("reason", Texts.reason(cause));
                 log(retries == 0 ? LOG.atInfo() : LOG.atDebug(), retrying).log("A push is retrying");
                 context.mirror().meters().push().retried();
             }
@@ -516,7 +516,7 @@ final class PartitionPush {
         Optional<LeaderLog> log = context.mirror().pushes().log(id);
         List<Notice> notes = new ArrayList<>();
         if (state() == PushState.CHECKING && fencedForMs() > 0) {
-            notes.add(StatusCode.PUSH_FENCING.of(PushProgress.FENCE_MS / 1000));
+            notes.add(StatusCode.PUSH_FENCING.of("seconds", PushProgress.FENCE_MS / 1000));
         }
         if (retrying != null && push.writes()) {
             notes.add(retrying);

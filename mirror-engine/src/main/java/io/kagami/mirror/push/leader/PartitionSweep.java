@@ -238,15 +238,13 @@ final class PartitionSweep implements CleanedRange.Target {
             return Optional.empty();
         }
         Proof proof = stored().proof();
-        CompletableFuture<Fillers> step =
-                switch (push.stage()) {
-                    case MEASURING -> proof == null && compared >= confirmed ? measure(confirmed) : null;
-                    // The cleaner also compacts a partition without fillers, for as long as the others need it.
-                    case SWEEPING ->
-                        proof == null || (!stored().pending() && hasPendingSibling()) ? null : awaitCleaner(proof);
+        CompletableFuture<Fillers> step = switch (push.stage()) {
+            case MEASURING -> proof == null && compared >= confirmed ? measure(confirmed) : null;
+            // The cleaner also compacts a partition without fillers, for as long as the others need it.
+            case SWEEPING -> proof == null || (!stored().pending() && hasPendingSibling()) ? null : awaitCleaner(proof);
 
-                    default -> null;
-                };
+            default -> null;
+        };
         scanning = step != null;
         return Optional.ofNullable(step)
                 .map(running -> running.<Void>handle((result, failure) -> {
@@ -327,7 +325,9 @@ final class PartitionSweep implements CleanedRange.Target {
         return digest(proof.records()).thenApply(digest -> {
             if (digest.value() != proof.digest()) {
                 throw new Halt(StatusCode.PUSH_DIFFERS.of(
+                        "offset",
                         proof.records().to(),
+                        "reason",
                         "while its cleaner ran, it has lost or changed the last record of a key below that offset"));
             }
             return digest;

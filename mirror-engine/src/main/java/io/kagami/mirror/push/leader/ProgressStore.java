@@ -75,7 +75,7 @@ final class ProgressStore {
                 .thenApply(accepted -> {
                     if (!accepted) {
                         throw new Refused(
-                                Errors.NOT_LEADER_OR_FOLLOWER.code(), "the partition's leader or push has changed");
+                                Errors.NOT_LEADER_OR_FOLLOWER.code(), "the partition's leader or copy has changed");
                     }
                     return progress;
                 });

@@ -218,7 +218,7 @@ final class PushConnection {
         Errors error = Errors.forCode(response.errorCode());
         if (REJECTIONS.contains(error)) {
             throw new Halt(StatusCode.PUSH_REJECTED
-                    .of(sent.write().offset(), error.name())
+                    .of("offset", sent.write().offset(), "error", error.name())
                     .with("detail", response.errorMessage())
                     .map(Printable::text));
         }

@@ -96,11 +96,12 @@ final class PushLag {
         long lag =
                 log.map(found -> Math.max(0, found.highWatermark() - confirmed)).orElse(-1L);
         if (lag > 0 && log.get().lastStableOffset() == confirmed) {
-            notes.add(StatusCode.PUSH_OPEN_TRANSACTION.of(confirmed));
+            notes.add(StatusCode.PUSH_OPEN_TRANSACTION.of("offset", confirmed));
         } else if (lag > 0 && log.get().pushableOffset() <= confirmed) {
             notes.add(StatusCode.WAITING.of(
+                    "reason",
                     log.get().pushableOffset() == 0
-                            ? "waiting until the partition is mirroring, and has a consistent cut if its mirror keeps one"
+                            ? "waiting until the partition follows its source, and has a consistent cut if one is kept"
                             : "waiting for the next consistent cut"));
         } else if (lag > 0 && clock.elapsedMs() < quotaUntilMs) {
             notes.add(StatusCode.PUSH_QUOTA.of());
@@ -108,7 +109,7 @@ final class PushLag {
             notes.add(StatusCode.MIRROR_THROTTLE.of());
         }
         if (skipped > 0) {
-            notes.add(StatusCode.PUSH_SKIPPED.of(skipped));
+            notes.add(StatusCode.PUSH_SKIPPED.of("offsets", skipped));
         }
         List<Notice> all =
                 Stream.concat(Stream.ofNullable(error), notes.stream()).toList();

@@ -294,7 +294,7 @@ final class PushWriter {
             String reason = "the write for offset " + write.offset() + " has landed at " + offset;
             onFailed(
                     write.kind() == Write.Kind.RECORDS && offset < write.offset()
-                            ? new Halt(StatusCode.PUSH_DIFFERS.of(offset, reason))
+                            ? new Halt(StatusCode.PUSH_DIFFERS.of("offset", offset, "reason", reason))
                             : new Refused(Errors.OFFSET_OUT_OF_RANGE.code(), reason));
             return;
         }

@@ -231,7 +231,7 @@ final class RecordComparison {
         boolean copy = pushed || offset < rules.sharedOffset();
         if (!copy && rules.exclusive() && difference == null) {
             difference = StatusCode.PUSH_FOREIGN_WRITE
-                    .of(offset)
+                    .of("offset", offset)
                     .with(
                             "producerId",
                             theirs.batch().producerId() < 0
@@ -253,7 +253,7 @@ final class RecordComparison {
             equalEnd = theirs.offset() + 1;
         } else if (FillerRecords.isFiller(theirs.record())) {
             if (!pushed || !rules.known().fillers().pending()) {
-                differ(offset, "the target has a filler that this push would not remove");
+                differ(offset, "the target has a filler that would not be removed");
             }
             return true;
         } else if (ours != null || !copy || offset >= local.lastStableOffset() || (pushed && isMisplaced(theirs))) {
@@ -265,7 +265,7 @@ final class RecordComparison {
                             : "only the target has a visible record");
         } else if (pushed && isUnconfirmedGap(offset)) {
             onlyOnTarget.add(theirs.batch());
-            difference = Objects.requireNonNullElse(difference, StatusCode.PUSH_UNVERIFIABLE.of(offset));
+            difference = Objects.requireNonNullElse(difference, StatusCode.PUSH_UNVERIFIABLE.of("offset", offset));
         } else if (offset < local.startOffset()
                 && (!pushed || offset >= rules.known().origin().fillOffset())) {
             onlyOnTarget.add(theirs.batch());
@@ -299,7 +299,7 @@ final class RecordComparison {
         for (Stray stray : strays) {
             if (last.containsKey(stray.key())) {
                 onlyOnTarget.add(stray.batch());
-                differ(stray.offset(), "only the target has the record, and no later one on this cluster has its key");
+                differ(stray.offset(), "only the target has the record, and no later one in the local log has its key");
             }
         }
     }
@@ -397,7 +397,7 @@ final class RecordComparison {
     /** Strays and suspects are resolved after the records that follow them. */
     private void differ(long offset, String reason) {
         if (difference == null || offset < offsetOf(difference)) {
-            difference = StatusCode.PUSH_DIFFERS.of(offset, reason);
+            difference = StatusCode.PUSH_DIFFERS.of("offset", offset, "reason", reason);
         }
     }
 }

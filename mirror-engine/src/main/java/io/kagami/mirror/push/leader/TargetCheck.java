@@ -105,7 +105,7 @@ final class TargetCheck {
     CompletableFuture<Void> compare(TargetLog log, PushProgress progress) {
         long confirmed = progress.confirmedOffset();
         if (log.endOffset() < confirmed) {
-            throw doubt(StatusCode.PUSH_TARGET_TRUNCATED.of(confirmed, log.endOffset()));
+            throw doubt(StatusCode.PUSH_TARGET_TRUNCATED.of("previous", confirmed, "offset", log.endOffset()));
         }
         LeaderLog local = context.log(id);
         if (context.mirror().isRelayed(id.topic())) {
@@ -117,12 +117,12 @@ final class TargetCheck {
                 .findAny()
                 .ifPresent(producer -> {
                     throw new Halt(StatusCode.PUSH_FOREIGN_WRITE
-                            .of(log.lastStableOffset())
+                            .of("offset", log.lastStableOffset())
                             .with("producerId", producer.id()));
                 });
         if (log.endOffset() > local.lastStableOffset()
                 && log.endOffset() <= local.view().endOffset()) {
-            throw notYet("the target's end offset " + log.endOffset() + " is not stable on this cluster yet");
+            throw notYet("the target's end offset " + log.endOffset() + " is not stable in the local log yet");
         }
         Deletions deletions = Deletions.of(context.mirror(), id);
         LogComparer.Pair pair = pair(progress, log.endOffset());
@@ -165,6 +165,7 @@ final class TargetCheck {
     }
 
     static Notice longer(TargetLog log, LeaderLog local) {
-        return StatusCode.PUSH_DIFFERS.of(local.lastStableOffset(), "its log continues to offset " + log.endOffset());
+        return StatusCode.PUSH_DIFFERS.of(
+                "offset", local.lastStableOffset(), "reason", "its log continues to offset " + log.endOffset());
     }
 }

@@ -24,6 +24,7 @@ import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.PushCost;
+import io.kagami.protocol.status.Reason;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.Traces;
 import java.util.List;
@@ -149,7 +150,8 @@ final class TargetSurvey {
             if (history.refilled() && !log.isEmpty()) {
                 return result(
                         history,
-                        StatusCode.PUSH_DIFFERS.of(log.startOffset(), "this cluster has its batches from the backup"));
+                        StatusCode.PUSH_DIFFERS.of(
+                                "offset", log.startOffset(), "reason", "this cluster has its batches from the backup"));
             }
             long floor = Math.max(log.startOffset(), context.log(id).view().startOffset());
             return history.equals(History.NONE) ? unrelated(floor) : related(history, floor);
@@ -188,7 +190,7 @@ final class TargetSurvey {
                             History.NONE,
                             last.difference() == null && unproven
                                     ? StatusCode.PUSH_DIFFERS.of(
-                                            log.startOffset(), "none of its records is on this cluster")
+                                            "offset", log.startOffset(), "reason", "the two have no record in common")
                                     : last.difference());
                 });
     }
@@ -222,7 +224,7 @@ final class TargetSurvey {
     private Notice obstacleOf(Notice difference) {
         return difference.is(StatusCode.PUSH_UNVERIFIABLE)
                 ? difference
-                : StatusCode.PUSH_TAIL.of(id.partition()).with("detail", difference.cause());
+                : StatusCode.PUSH_TAIL.of("partitions", id.partition()).with("detail", Reason.of(difference::cause));
     }
 
     private PushProgress start(PushProgress known, LeaderLog local) {

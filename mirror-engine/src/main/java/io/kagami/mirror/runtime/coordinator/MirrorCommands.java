@@ -138,10 +138,14 @@ final class MirrorCommands {
             if (!nothing
                     && topic.role().isRelayed()
                     && (permits.contains(Permit.TRUNCATE_LOCAL) || permits.contains(Permit.FROM_SCRATCH))) {
-                results.add(TopicResult.of(
-                        topic.name(),
-                        Errors.NONE,
-                        StatusCode.TRUNCATION_FAILS_RELAY.of(topic.role().pusher())));
+                results.add(
+                        TopicResult.of(
+                                topic.name(),
+                                Errors.NONE,
+                                StatusCode.COMMAND_NOTE.of(
+                                        "reason",
+                                        "mirror " + topic.role().pusher()
+                                                + " pushes the topic; if pushed records are truncated, that push fails until the target's topic is recreated")));
                 continue;
             }
             results.add(new TopicResult(
@@ -193,7 +197,13 @@ final class MirrorCommands {
             String rule = mirror.config().exclude().excludedBy(topic.name());
             results.add(
                     verdict.proceeds() && rule != null
-                            ? TopicResult.of(topic.name(), Errors.INVALID_REQUEST, StatusCode.STAYS_PAUSED.of(rule))
+                            ? TopicResult.of(
+                                    topic.name(),
+                                    Errors.INVALID_REQUEST,
+                                    StatusCode.TOPIC_REFUSED.of(
+                                            "reason",
+                                            "the topic stays paused because it matches \"" + rule
+                                                    + "\" in topics.exclude"))
                             : result(topic, verdict, "the topic was not paused", toResume));
         }
         return propose(toResume, Desired.MIRRORING, Set.of())

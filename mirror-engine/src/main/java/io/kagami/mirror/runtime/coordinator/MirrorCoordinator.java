@@ -363,7 +363,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
                 .thenCompose(statuses -> Stages.branch(
                         mirror.flow().resume(counted), done -> description(statuses, withPartitions), failure -> {
                             List<Notice> notes = new ArrayList<>(statuses.notes());
-                            notes.add(StatusCode.LEDGER_UNREADABLE.of(Texts.reason(failure)));
+                            notes.add(StatusCode.LEDGER_UNREADABLE.of("reason", Texts.reason(failure)));
                             return description(new StatusSnapshot(statuses.byTopic(), notes), withPartitions);
                         }))
                 .thenCombine(

@@ -22,10 +22,13 @@ record RecopyPreview(MirrorContext mirror, SourceCluster source, PartitionLeader
     CompletableFuture<Map<String, Notice>> of(List<LocalTopic> topics) {
         List<SourceKey> keys = SourceKey.of(topics);
         List<String> names = topics.stream().map(LocalTopic::name).toList();
-        return EndOffsets.readStarts(source, keys).thenCompose(starts -> EndOffsets.read(source, keys)
-                .thenCompose(ends -> leaders.statuses(names).thenApply(statuses -> topics.stream()
-                        .collect(Collectors.toMap(
-                                LocalTopic::name, topic -> count(topic, statuses.of(topic.name()), starts, ends))))));
+        return EndOffsets.readStarts(source, keys)
+                .thenCompose(starts -> EndOffsets.read(source, keys)
+                        .thenCompose(ends -> leaders.statuses(names)
+                                .thenApply(statuses -> topics.stream()
+                                        .collect(Collectors.toMap(
+                                                LocalTopic::name,
+                                                topic -> count(topic, statuses.of(topic.name()), starts, ends))))));
     }
 
     private Notice count(
@@ -37,18 +40,18 @@ record RecopyPreview(MirrorContext mirror, SourceCluster source, PartitionLeader
         long copied = 0;
         for (int partition = 0; partition < topic.partitions(); partition++) {
             if (partition >= statuses.size() || statuses.get(partition).log().isEmpty()) {
-                return StatusCode.START_NOT_COMPARED.of("partition " + partition + " is offline");
+                return StatusCode.START_NOT_COMPARED.of("reason", "partition " + partition + " is offline");
             }
             End start = starts.get(SourceKey.of(topic, partition));
             End end = ends.get(SourceKey.of(topic, partition));
             if (start.error() != null || end.error() != null) {
-                return StatusCode.START_NOT_COMPARED.of(start.error() != null ? start.error() : end.error());
+                return StatusCode.START_NOT_COMPARED.of("reason", start.error() != null ? start.error() : end.error());
             }
             var log = statuses.get(partition).log().get();
             offsets += log.endOffset() - log.startOffset();
             copied +=
                     Math.max(0, Math.min(log.endOffset(), end.offset()) - Math.max(log.startOffset(), start.offset()));
         }
-        return StatusCode.RECOPY_TRUNCATES.of(offsets, compacted ? offsets : offsets - copied);
+        return StatusCode.RECOPY_TRUNCATES.of("offsets", offsets, "missing", compacted ? offsets : offsets - copied);
     }
 }

@@ -40,8 +40,10 @@ final class EpochBump {
             return;
         }
         // A new leader does not know the accepted epoch. Without it, the first fetch would fail on the same jump.
-        mirror.whenDone(source.sharedMetadata(List.of(topic)), metadata -> raise(action), failure -> mirror.executor()
-                .after(SOURCE_WAIT_MS, () -> {
+        mirror.whenDone(
+                source.sharedMetadata(List.of(topic)),
+                metadata -> raise(action),
+                failure -> mirror.executor().after(SOURCE_WAIT_MS, () -> {
                     if (part.action() == action) {
                         fence();
                     }
@@ -75,7 +77,8 @@ final class EpochBump {
                     if (part.action() != action) {
                         return;
                     }
-                    Notice cause = StatusCode.EPOCH_BUMP_FAILED.of(Texts.reason(failure));
+                    Notice cause = StatusCode.PARTITION_ERROR.of(
+                            "reason", "bumping the leader epoch failed: " + Texts.reason(failure));
                     if (Lifecycle.acceptsEpochJump(part.state())) {
                         // A retry by way of FAILED would align again, and fail on the jump that the command has
                         // accepted.

@@ -278,7 +278,7 @@ public final class MirrorLeader implements LeaderCalls {
             notes.add(shared.source().state());
         }
         if (loadFailure != null && !loading.isEmpty()) {
-            notes.add(StatusCode.STATE_NOT_LOADED.of(loadFailure));
+            notes.add(StatusCode.MIRROR_NOTE.of("reason", "partition states cannot be loaded: " + loadFailure));
         }
         return notes;
     }

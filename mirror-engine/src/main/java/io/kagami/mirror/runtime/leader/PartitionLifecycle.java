@@ -529,7 +529,7 @@ final class PartitionLifecycle implements LedPartition, AlignmentOwner, StateWri
         stall.filter(reason -> reason != Stall.FAILED).ifPresent(reason -> details.add(reason.notice()));
         alignment.retentionGap().ifPresent(details::add);
         if (note != null) {
-            details.add(StatusCode.WAITING.of(note));
+            details.add(StatusCode.WAITING.of("reason", note));
         }
         details.addAll(fetch.warnings());
         return details;

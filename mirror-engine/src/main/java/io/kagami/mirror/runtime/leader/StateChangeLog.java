@@ -51,7 +51,7 @@ final class StateChangeLog {
     }
 
     void notStored(MirrorPartition id, Phase from, Phase to, String reason) {
-        add(id, new Transition(from, to, null, false), StatusCode.UNCLASSIFIED.of(reason));
+        add(id, new Transition(from, to, null, false), StatusCode.UNCLASSIFIED.of("text", reason));
     }
 
     private void add(MirrorPartition id, Transition transition, Notice error) {

@@ -81,7 +81,8 @@ final class StateWriter {
 
     Optional<Notice> writeError() {
         return Optional.ofNullable(unstored)
-                .map(failed -> StatusCode.STATE_NOT_STORED.of(failed.state().phase(), failed.reason()));
+                .map(failed ->
+                        StatusCode.STATE_NOT_STORED.of("state", failed.state().phase(), "reason", failed.reason()));
     }
 
     /** Decides the event with the state that the partition has after all earlier events. */

@@ -28,7 +28,7 @@ public record AccessReport(List<Notice> differences, List<Notice> warnings) {
     public static AccessReport of(SourceAcls source, List<Acl> stale, List<Acl> withheld, AccessComparison found) {
         List<Notice> differences = new ArrayList<>();
         if (source.unknown() > 0) {
-            differences.add(StatusCode.UNKNOWN_ACLS.of(source.unknown()));
+            differences.add(StatusCode.UNKNOWN_ACLS.of("count", source.unknown()));
         }
         add(differences, StatusCode.MISSING_DENIES, found.missingDenies(), Acl::toString);
         add(differences, StatusCode.UNPROTECTED_RESOURCES, found.unprotected(), Resource::toString);
@@ -59,7 +59,7 @@ public record AccessReport(List<Notice> differences, List<Notice> warnings) {
     /** Adds a notice that lists the items, unless there are none. */
     static <T> void add(List<Notice> notices, StatusCode code, Collection<T> items, Function<T, String> name) {
         if (!items.isEmpty()) {
-            notices.add(code.of(Texts.named(items, name)));
+            notices.add(code.about(Texts.named(items, name)));
         }
     }
 }

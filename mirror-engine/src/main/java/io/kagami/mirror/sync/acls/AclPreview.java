@@ -70,8 +70,9 @@ public record AclPreview(MirrorContext mirror, SourceCluster source, Collection<
 
     private List<MirrorFinding> listingFailed(Throwable failure) {
         boolean denied = failure instanceof ClusterAuthorizationException;
-        Notice notice =
-                denied ? StatusCode.ACLS_WOULD_NOT_SYNC.of() : StatusCode.ACLS_NOT_LISTED.of(Texts.reason(failure));
+        Notice notice = denied
+                ? StatusCode.ACLS_WOULD_NOT_SYNC.of()
+                : StatusCode.NOT_CHECKED.of("reason", "the source's ACLs cannot be listed: " + Texts.reason(failure));
         return List.of(FindingKind.MISSING_ACL.of(denied ? Severity.WARNING : Severity.UNKNOWN, notice));
     }
 

@@ -136,8 +136,8 @@ public final class AclSync implements AclGate {
                 .toList();
     }
 
-    private static Outcome notApplicable(StatusCode reason) {
-        return new Outcome(SyncTimer.NOT_APPLICABLE, null, List.of(reason.of()));
+    private static Outcome notApplicable(String reason) {
+        return new Outcome(SyncTimer.NOT_APPLICABLE, null, List.of(StatusCode.SYNC_NOTE.of("reason", reason)));
     }
 
     private CompletableFuture<Outcome> round() {
@@ -180,8 +180,10 @@ public final class AclSync implements AclGate {
     /** Whoever turns the sync off takes over the ACLs, so the locks end. A failover leaves them. */
     private CompletableFuture<Outcome> inactive() {
         return isEnabled() || closed
-                ? completedFuture(notApplicable(StatusCode.NO_ACTIVE_TOPIC))
-                : unlock(mirror.topicNames(), notApplicable(StatusCode.ACL_SYNC_OFF));
+                ? completedFuture(notApplicable("no topic is being mirrored"))
+                : unlock(
+                        mirror.topicNames(),
+                        notApplicable("acls.include and acls.exclude select no ACL, or the mirror has topics.prefix"));
     }
 
     private CompletableFuture<Outcome> unlock(Collection<String> topics, Outcome outcome) {
@@ -201,7 +203,7 @@ public final class AclSync implements AclGate {
                                     : Texts.reason(failure)),
                     List.of());
         }
-        return notApplicable(StatusCode.NO_AUTHORIZER);
+        return notApplicable("the destination has no authorizer");
     }
 
     private CompletableFuture<Outcome> apply(Optional<SourceAcls> listing, Predicate<Acl> older, List<String> topics) {
@@ -211,9 +213,9 @@ public final class AclSync implements AclGate {
             sourceAcls = null;
             sourceAllowsAll = local.hasAuthorizer();
             access = AccessReport.NONE;
-            return unlock(topics, notApplicable(StatusCode.NO_SOURCE_AUTHORIZER));
+            return unlock(topics, notApplicable("the source has no authorizer"));
         } else if (!local.hasAuthorizer()) {
-            return completedFuture(notApplicable(StatusCode.NO_AUTHORIZER));
+            return completedFuture(notApplicable("the destination has no authorizer"));
         }
         return follow(listing.get(), older, scope(mirror, listing.get().clusterId(), topics));
     }
@@ -251,7 +253,7 @@ public final class AclSync implements AclGate {
         withheld = plan.withheld();
         access = compare(destination, scope);
         int synced = destination.ownedBy(mirror.name()).size();
-        return Outcome.of(null, List.of(StatusCode.ACLS_SYNCED.of(synced)));
+        return Outcome.of(null, List.of(StatusCode.SYNC_NOTE.of("reason", "synced ACLs: " + synced)));
     }
 
     /** It ends at the first failure, because their order matters. */
@@ -300,7 +302,9 @@ public final class AclSync implements AclGate {
     }
 
     private static List<Notice> lockDifferences(Collection<String> locked) {
-        return locked.isEmpty() ? List.of() : List.of(StatusCode.TOPICS_LOCKED.of(Texts.named(locked, name -> name)));
+        return locked.isEmpty()
+                ? List.of()
+                : List.of(StatusCode.TOPICS_LOCKED.of("topics", Texts.named(locked, name -> name)));
     }
 
     /** Compares the current ACLs for these topics with the last listing. Topics that have failed over no longer follow the source. */

@@ -79,7 +79,8 @@ public final class SourceAccounts {
             return Stages.map(
                     read(),
                     listed -> Optional.empty(),
-                    failure -> Optional.of(StatusCode.LOGINS_UNKNOWN.of("the source's " + name, reason(failure))));
+                    failure -> Optional.of(
+                            StatusCode.LOGINS_UNKNOWN.of("what", "the source's " + name, "reason", reason(failure))));
         }
 
         String reason(Throwable failure) {
@@ -99,7 +100,9 @@ public final class SourceAccounts {
         SourceSecurity source = new SourceSecurity(cluster);
         this.protection = new SourceProtection(mirror, cluster.asTarget());
         this.acls = new Listing<>(
-                "ACLs", "DESCRIBE", () -> source.acls(mirror.config()).whenComplete((listed, failure) -> {
+                "ACLs",
+                "DESCRIBE",
+                () -> source.acls(mirror.config()).whenComplete((listed, failure) -> {
                     if (failure == null) {
                         protection.onListing(listed);
                     } else {
@@ -147,7 +150,7 @@ public final class SourceAccounts {
     }
 
     Notice usersNotListed(Throwable failure) {
-        return StatusCode.CREDENTIALS_UNKNOWN.of(users.reason(failure));
+        return StatusCode.CREDENTIALS_UNKNOWN.of("reason", users.reason(failure));
     }
 
     /** Apache Kafka can have SCRAM users that it does not list. Another implementation has them only if it shows a SCRAM login. */
@@ -176,7 +179,7 @@ public final class SourceAccounts {
         missing.sort(null);
         return missing.isEmpty()
                 ? List.of()
-                : List.of(StatusCode.MISSING_CREDENTIALS.of(Texts.named(missing, name -> name)));
+                : List.of(StatusCode.MISSING_CREDENTIALS.of("principals", Texts.named(missing, name -> name)));
     }
 
     /** Tells a failover of a secured mirror that {@link #missingCredentials} cannot name anyone. */
@@ -187,7 +190,7 @@ public final class SourceAccounts {
                                 || ownMethod(mirror).authenticates())
                         && !mirror.config().loginsExclude().includes("")
                 ? Optional.of(StatusCode.CREDENTIALS_UNKNOWN.of(
-                        "some may be missing on the destination, so check the mirror's logins"))
+                        "reason", "some may be missing on the destination, so check the mirror's logins"))
                 : Optional.empty();
     }
 
@@ -209,8 +212,8 @@ public final class SourceAccounts {
 
     /** Reads all listings again. The result names those that have failed or taken too long. */
     public CompletionStage<SourceLogins> read(List<String> topics) {
-        List<Notice> outage =
-                List.of(StatusCode.LOGINS_UNKNOWN.of("the source", "its earlier listings are used, if there are any"));
+        List<Notice> outage = List.of(StatusCode.LOGINS_UNKNOWN.of(
+                "what", "the source", "reason", "its earlier listings are used, if there are any"));
         List<Listing<?>> listings = List.of(acls, users, methods);
         CompletableFuture<List<Notice>> read = Stages.branch(
                 cluster.metadata(List.of()),

@@ -78,7 +78,7 @@ public final class SourceProtection {
 
     private Optional<Notice> exposure(Use use) {
         boolean exposed = known != null && guards(use) && !known.isMetWithoutAuthorizer(local.requiresLogins());
-        return exposed ? Optional.of(StatusCode.ACLS_NOT_ENFORCED.of(known.evidence())) : Optional.empty();
+        return exposed ? Optional.of(StatusCode.ACLS_NOT_ENFORCED.of("evidence", known.evidence())) : Optional.empty();
     }
 
     /** Asks the source again. A source that has never answered may be protected, so that is a refusal too. */
@@ -98,7 +98,10 @@ public final class SourceProtection {
                 });
         return mirror.flow()
                 .within(TIMEOUT_MS, mirror.flow().resume(failed), Optional.of("the source does not respond"))
-                .thenApply(reason -> known == null ? reason.map(StatusCode.ACLS_NOT_LISTED::of) : exposure(use));
+                .thenApply(reason -> known == null
+                        ? reason.map(why ->
+                                StatusCode.NOT_CHECKED.of("reason", "the source's ACLs cannot be listed: " + why))
+                        : exposure(use));
     }
 
     /** Fails with {@link Refused} unless a command may change the source. */

@@ -50,7 +50,8 @@ final class UnusableTopics {
         return unusable.entrySet().stream()
                 .map(each -> FindingKind.LOGINS.of(
                         each.getKey().equals(BOTH) ? Severity.ERROR : Severity.WARNING,
-                        StatusCode.TOPICS_WITHOUT_RIGHTS.of(each.getKey(), Texts.some(each.getValue()))))
+                        StatusCode.TOPICS_WITHOUT_RIGHTS.of(
+                                "operations", each.getKey(), "topics", Texts.some(each.getValue()))))
                 .toList();
     }
 }

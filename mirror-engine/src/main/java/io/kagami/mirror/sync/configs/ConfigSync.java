@@ -235,11 +235,13 @@ public final class ConfigSync {
                 .toList();
         if (!placeholders.isEmpty()) {
             StatusCode code = active ? StatusCode.PLACEHOLDERS : StatusCode.PLACEHOLDERS_REMAIN;
-            differences.add(code.of(String.join(", ", placeholders)));
+            differences.add(code.of("configs", String.join(", ", placeholders)));
         }
         Function<String, Notice> held = change -> active
-                ? mirror.config().prefix().adapt(StatusCode.CONFIG_HELD.of(mirror.name(), topic, change))
-                : StatusCode.CONFIG_NOT_APPLIED.of(change);
+                ? mirror.config()
+                        .prefix()
+                        .adapt(StatusCode.CONFIG_HELD.of("mirror", mirror.name(), "topic", topic, "change", change))
+                : StatusCode.CONFIG_NOT_APPLIED.of("change", change);
         inputs.source().ifPresent(last -> differences.addAll(baseline(inputs).differences(last, acceptsAll(), held)));
         HeldRecords reverted = reverted(inputs);
         if (reverted.any()) {
@@ -268,7 +270,12 @@ public final class ConfigSync {
         List<Notice> all = shared.notices("topics");
         return all.size() <= limit
                 ? all
-                : Stream.concat(all.stream().limit(limit), Stream.of(StatusCode.MORE_CONFIGS.of(all.size() - limit)))
+                : Stream.concat(
+                                all.stream().limit(limit),
+                                Stream.of(StatusCode.SYNC_NOTE.of(
+                                        "reason",
+                                        (all.size() - limit)
+                                                + " more configs; a failover with --dry-run lists them by topic")))
                         .toList();
     }
 
@@ -717,7 +724,9 @@ public final class ConfigSync {
         return local.isEmpty()
                 ? List.of()
                 : List.of(StatusCode.NOT_OFFLOADING.of(
+                        "topics",
                         Texts.some(local),
+                        "reason",
                         refusal.orElse("remote.storage.enable is false, or remote.log.copy.disable is true")));
     }
 

@@ -246,12 +246,15 @@ public final class GroupConfigSync {
         Set<String> failed = failures.isEmpty() ? Set.of() : groupsOf(topics, failures::containsKey);
         if (!failed.isEmpty()) {
             notices.add(StatusCode.GROUP_CONFIGS_NOT_SYNCED.of(
+                    "groups",
                     Texts.named(failed, Printable::of),
+                    "reason",
                     failures.get(failed.iterator().next())));
         }
         Set<String> shares = deniedShares.isEmpty() ? Set.of() : groupsOf(topics, this::lacksIsolation);
         if (!shares.isEmpty()) {
-            notices.add(Consequence.TEARS.mark(StatusCode.GROUP_CONFIGS_DENIED.of(Texts.named(shares, Printable::of))));
+            notices.add(Consequence.TEARS.mark(
+                    StatusCode.GROUP_CONFIGS_DENIED.of("groups", Texts.named(shares, Printable::of))));
         }
         return notices;
     }
@@ -271,7 +274,7 @@ public final class GroupConfigSync {
     public List<Notice> denials() {
         return denied.isEmpty()
                 ? List.of()
-                : List.of(StatusCode.GROUP_CONFIGS_DENIED.of(Texts.named(denied, Printable::of)));
+                : List.of(StatusCode.GROUP_CONFIGS_DENIED.of("groups", Texts.named(denied, Printable::of)));
     }
 
     /** Where the destination's operator has chosen another value than the source's broker default. */
@@ -293,7 +296,8 @@ public final class GroupConfigSync {
         List<Notice> notices = new ArrayList<>(notice(StatusCode.GROUP_CONFIGS_DIFFER, overridden));
         local().defaults().forEach((key, value) -> {
             if (!value.equals(sourceDefaults.getOrDefault(key, value))) {
-                notices.add(StatusCode.CONFIG_DIFFERS.of("group." + key, sourceDefaults.get(key), value));
+                notices.add(StatusCode.CONFIG_DIFFERS.of(
+                        "config", "group." + key, "source", sourceDefaults.get(key), "destination", value));
             }
         });
         return notices;
@@ -305,7 +309,7 @@ public final class GroupConfigSync {
     }
 
     private static List<Notice> notice(StatusCode code, List<String> groups) {
-        return groups.isEmpty() ? List.of() : List.of(code.of(Texts.named(groups, text -> text)));
+        return groups.isEmpty() ? List.of() : List.of(code.about(Texts.named(groups, text -> text)));
     }
 
     /** The group with the empty ID can have offsets, but no configs. */

@@ -85,7 +85,7 @@ public final class TopicOverrides {
                 usable.put(change.key(), change.value());
             } else {
                 note(StatusCode.OVERRIDE_REFUSED
-                        .of(topic, change.key(), change.value(), change.why())
+                        .of("topic", topic, "config", change.key(), "value", change.value(), "reason", change.why())
                         .map(Printable::text));
             }
         }

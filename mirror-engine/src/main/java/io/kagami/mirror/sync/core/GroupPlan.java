@@ -111,7 +111,8 @@ public record GroupPlan(
         if (own != null && own.type() != source.type()) {
             notices.add(new Problem(
                     partition,
-                    StatusCode.SYNC_GROUP_TYPE.of(Printable.of(read.key().group()))));
+                    StatusCode.SYNC_GROUP_TYPE.of(
+                            "group", Printable.of(read.key().group()))));
             return;
         }
         // A written-back offset is never ahead of the group's own. A share group commits only while it has members.
@@ -145,7 +146,9 @@ public record GroupPlan(
     }
 
     public static Problem notMirroring(PartitionName partition) {
-        return new Problem(partition, StatusCode.SYNC_NOT_MIRRORING.of(partition.topic(), partition.partition()));
+        return new Problem(
+                partition,
+                StatusCode.SYNC_NOT_MIRRORING.of("topic", partition.topic(), "partition", partition.partition()));
     }
 
     private static Verdict judge(long source, SyncedOffset last, long destination, boolean subscribed, Log log) {

@@ -309,7 +309,8 @@ public final class CoveredOffsets {
         choices.values().stream().flatMap(CoveredOffsets::leftOut).findAny().ifPresent(warnings::add);
         uncovered(uncovered).forEach(warnings::add);
         if (!agesMs.isEmpty()) {
-            warnings.add(StatusCode.OFFSETS_GO_BACK.of(Texts.named(new TreeSet<>(agesMs.keySet()), name -> name)));
+            warnings.add(
+                    StatusCode.OFFSETS_GO_BACK.of("names", Texts.named(new TreeSet<>(agesMs.keySet()), name -> name)));
         }
         return new Preview(agesMs, warnings);
     }
@@ -326,13 +327,13 @@ public final class CoveredOffsets {
     private static Stream<Notice> leftOut(StopChoice choice) {
         return choice.leftOut().isEmpty()
                 ? Stream.empty()
-                : Stream.of(StatusCode.PARTITIONS_NOT_COVERED.of(choice.leftOut()));
+                : Stream.of(StatusCode.PARTITIONS_NOT_COVERED.of("partitions", choice.leftOut()));
     }
 
     private static Stream<Notice> uncovered(Set<String> groups) {
         return groups.isEmpty()
                 ? Stream.empty()
-                : Stream.of(StatusCode.GROUPS_NOT_COVERED.of(Texts.named(groups, Printable::of)));
+                : Stream.of(StatusCode.GROUPS_NOT_COVERED.of("groups", Texts.named(groups, Printable::of)));
     }
 
     private long ageMs(StopChoice choice) {

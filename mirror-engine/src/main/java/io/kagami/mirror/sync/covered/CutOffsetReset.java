@@ -455,9 +455,11 @@ public final class CutOffsetReset {
                 .filter(group -> !blocked.containsKey(group))
                 .toList();
         return groups.isEmpty()
-                ? Optional.ofNullable(unavailable).map(StatusCode.CUT_OFFSETS_FAILED::of)
-                : Optional.of(StatusCode.CUT_OFFSETS_FAILED.of("for " + Texts.named(groups, Printable::of) + ", "
-                        + Objects.requireNonNullElse(unavailable, commitFailure)));
+                ? Optional.ofNullable(unavailable).map(StatusCode.CUT_OFFSETS_FAILED::about)
+                : Optional.of(StatusCode.CUT_OFFSETS_FAILED.of(
+                        "reason",
+                        "for " + Texts.named(groups, Printable::of) + ", "
+                                + Objects.requireNonNullElse(unavailable, commitFailure)));
     }
 
     private Outcome outcome() {
@@ -478,7 +480,7 @@ public final class CutOffsetReset {
                         .distinct()
                         .sorted()
                         .toList();
-        return groups.isEmpty() ? Optional.empty() : Optional.of(code.of(Texts.named(groups, this::name)));
+        return groups.isEmpty() ? Optional.empty() : Optional.of(code.about(Texts.named(groups, this::name)));
     }
 
     private String name(String group) {

@@ -355,7 +355,7 @@ public final class GroupComparison {
         topics.stream()
                 .filter(failures::containsKey)
                 .findFirst()
-                .ifPresent(topic -> notices.add(StatusCode.OFFSETS_UNKNOWN.of(failures.get(topic))));
+                .ifPresent(topic -> notices.add(StatusCode.OFFSETS_UNKNOWN.of("reason", failures.get(topic))));
         return notices;
     }
 

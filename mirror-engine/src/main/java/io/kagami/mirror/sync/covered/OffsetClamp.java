@@ -199,7 +199,7 @@ public final class OffsetClamp {
 
     public List<Notice> differences(String topic) {
         return failures.containsKey(topic)
-                ? List.of(StatusCode.OFFSETS_NOT_CLAMPED.of(failures.get(topic)))
+                ? List.of(StatusCode.OFFSETS_NOT_CLAMPED.of("reason", failures.get(topic)))
                 : List.of();
     }
 

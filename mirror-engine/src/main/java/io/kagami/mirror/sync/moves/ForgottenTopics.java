@@ -133,7 +133,7 @@ final class ForgottenTopics {
     List<Notice> warnings() {
         List<Notice> notices = new ArrayList<>();
         if (!onBothClusters.isEmpty()) {
-            notices.add(StatusCode.TOPICS_ON_BOTH_CLUSTERS.of(Texts.some(onBothClusters)));
+            notices.add(StatusCode.TOPICS_ON_BOTH_CLUSTERS.of("topics", Texts.some(onBothClusters)));
         }
         Set<String> groups = new TreeSet<>();
         Set<String> topics = new TreeSet<>();
@@ -143,7 +143,7 @@ final class ForgottenTopics {
         }));
         if (!groups.isEmpty()) {
             notices.add(StatusCode.GROUP_TOPICS_NOT_FORWARDED.of(
-                    Texts.named(groups, Printable::of), Texts.named(topics, Printable::of)));
+                    "groups", Texts.named(groups, Printable::of), "topics", Texts.named(topics, Printable::of)));
         }
         return notices;
     }

@@ -302,10 +302,11 @@ public final class GroupMoves {
         notice(StatusCode.GROUPS_WAITING, waiting).ifPresent(notices::add);
         notice(StatusCode.OFFSETS_NOT_WRITTEN_BACK, writeBack.failures()).ifPresent(notices::add);
         if (!writeBack.overruled().isEmpty()) {
-            notices.add(StatusCode.OFFSETS_CHANGED_ON_SOURCE.of(Texts.named(writeBack.overruled(), Printable::of)));
+            notices.add(StatusCode.OFFSETS_CHANGED_ON_SOURCE.of(
+                    "groups", Texts.named(writeBack.overruled(), Printable::of)));
         }
         if (!shared.isEmpty()) {
-            notices.add(StatusCode.GROUP_IDS_SHARED.of(Texts.named(shared, Printable::of)));
+            notices.add(StatusCode.GROUP_IDS_SHARED.of("groups", Texts.named(shared, Printable::of)));
         }
         notices.addAll(forgottenTopics());
         return notices;
@@ -318,7 +319,7 @@ public final class GroupMoves {
     static Optional<Notice> notice(StatusCode code, Map<String, String> reasons) {
         return reasons.isEmpty()
                 ? Optional.empty()
-                : Optional.of(code.of(
+                : Optional.of(code.about(
                         Texts.named(reasons.keySet(), group -> Printable.of(group) + " (" + reasons.get(group) + ")")));
     }
 

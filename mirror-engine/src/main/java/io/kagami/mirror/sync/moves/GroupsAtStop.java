@@ -130,7 +130,7 @@ public final class GroupsAtStop {
     private static List<Notice> notices(Set<String> groups, boolean unlisted, Map<String, String> reasons) {
         List<Notice> notices = new ArrayList<>();
         if (unlisted && !groups.isEmpty()) {
-            notices.add(StatusCode.CHANGELOGS_UNKNOWN.of(Texts.named(new TreeSet<>(groups), Printable::of)));
+            notices.add(StatusCode.CHANGELOGS_UNKNOWN.of("groups", Texts.named(new TreeSet<>(groups), Printable::of)));
         }
         Map<String, String> own = new TreeMap<>(reasons);
         own.keySet().retainAll(groups);

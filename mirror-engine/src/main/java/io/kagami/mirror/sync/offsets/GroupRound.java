@@ -210,7 +210,7 @@ final class GroupRound implements SourceGroups.Reader {
     public boolean admits(String group) {
         long weight = LongNames.weight(group);
         if (weight > 0 && !longIds.contains(group) && longCharacters + weight > LongNames.CHARACTERS_MAX) {
-            problems.add(StatusCode.SYNC_GROUP_ID_LIMIT.of(Printable.of(group)));
+            problems.add(StatusCode.SYNC_GROUP_ID_LIMIT.of("group", Printable.of(group)));
             return false;
         }
         count(group);
@@ -226,7 +226,7 @@ final class GroupRound implements SourceGroups.Reader {
 
     @Override
     public void onProblem(String text) {
-        problems.add(StatusCode.SYNC_READ_INCOMPLETE.of(text));
+        problems.add(StatusCode.GROUP_SYNC_FAILED.of("reason", "not all groups were read: " + text));
     }
 
     @Override
@@ -236,8 +236,9 @@ final class GroupRound implements SourceGroups.Reader {
     }
 
     private void reportDenied(String group) {
-        Notice notice =
-                StatusCode.SYNC_GROUP_DENIED.of(SourceFaults.missingAcl(AclOperation.DESCRIBE, "group", List.of(group))
+        Notice notice = StatusCode.SYNC_GROUP_DENIED.of(
+                "acl",
+                SourceFaults.missingAcl(AclOperation.DESCRIBE, "group", List.of(group))
                         .text());
         if (scope.knownOf(group).isEmpty()) {
             problems.add(notice);
@@ -265,7 +266,7 @@ final class GroupRound implements SourceGroups.Reader {
     /** Reports a bug. Each step of a round turns its expected failures into problems. */
     static Notice unexpected(MirrorContext mirror, Throwable failure) {
         LOG.atError().addKeyValue("mirror", mirror.name()).setCause(failure).log("A round of the group sync failed");
-        return StatusCode.SYNC_READ_INCOMPLETE.of(Texts.reason(failure));
+        return StatusCode.GROUP_SYNC_FAILED.of("reason", "not all groups were read: " + Texts.reason(failure));
     }
 
     /** A new offset may be that of a recreated topic. OffsetFetch also omits deleted and denied topics. */
@@ -333,14 +334,20 @@ final class GroupRound implements SourceGroups.Reader {
                     "topic",
                     List.of(context.mirror().config().prefix().strip(topic)));
         }
-        return (doubt.gone() ? StatusCode.SYNC_TOPIC_GONE : StatusCode.SYNC_TOPIC_UNCONFIRMED)
-                .of(topic, doubt.reason());
+        return doubt.gone()
+                ? StatusCode.SYNC_TOPIC_GONE.of("topic", topic, "reason", doubt.reason())
+                : StatusCode.GROUP_SYNC_FAILED.of(
+                        "reason", "the offsets for topic " + topic + " were not synced: " + doubt.reason());
     }
 
     private static Notice describe(String group, PartitionName at, Errors error) {
         return error == Errors.UNSTABLE_OFFSET_COMMIT
-                ? StatusCode.SYNC_OFFSET_UNSTABLE.of(Printable.of(group), at.topic(), at.partition())
-                : StatusCode.SYNC_OFFSET_UNREADABLE.of(Printable.of(group), at.topic(), at.partition(), error.name());
+                ? StatusCode.SYNC_OFFSET_UNSTABLE.of(
+                        "group", Printable.of(group), "topic", at.topic(), "partition", at.partition())
+                : StatusCode.GROUP_SYNC_FAILED.of(
+                        "reason",
+                        "the offset of group " + Printable.of(group) + " for " + at.topic() + "-" + at.partition()
+                                + " cannot be read from the source: " + error.name());
     }
 
     private boolean isDenied(String topic) {

@@ -264,7 +264,7 @@ public final class GroupSync {
         List<Notice> notes = new ArrayList<>(unsynced.unsupported(topics));
         Set<String> denied = source.faults().deniedGroups();
         if (!denied.isEmpty()) {
-            notes.add(StatusCode.GROUPS_DENIED.of(Texts.named(denied, Printable::of)));
+            notes.add(StatusCode.GROUPS_DENIED.of("groups", Texts.named(denied, Printable::of)));
         }
         return notes;
     }

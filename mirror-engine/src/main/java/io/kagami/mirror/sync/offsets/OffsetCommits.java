@@ -133,7 +133,10 @@ public final class OffsetCommits {
             failures.add(new Failure(
                     first.group(),
                     first.change().partition().topic(),
-                    StatusCode.SYNC_NOT_COMMITTED.of(Printable.of(first.group()), result.error())));
+                    StatusCode.GROUP_SYNC_FAILED.of(
+                            "reason",
+                            "the offsets of group " + Printable.of(first.group()) + " could not be committed locally: "
+                                    + result.error())));
         }
     }
 

@@ -87,7 +87,10 @@ final class PlanWriter {
     /** Updates the meters after a round of all groups, and returns its summary. */
     Notice report() {
         mirror.meters().groups(groupCount, skippedCount);
-        return StatusCode.GROUPS_SYNCED.of(groupCount, offsetCount);
+        return StatusCode.SYNC_NOTE.of(
+                "reason",
+                groupCount + " source groups have offsets for these topics; " + offsetCount
+                        + " offsets were committed in the last sync");
     }
 
     /** It plans twice, because a log may change while the rows of the first plan are being stored. */
@@ -120,7 +123,10 @@ final class PlanWriter {
                 groups.put(group, standing);
                 skippedCount += standing.subscribed().stream().allMatch(mirror::isForwarded) ? 0 : 1;
             } else {
-                Notice notice = StatusCode.SYNC_GROUP_UNREADABLE.of(Printable.of(group), Texts.reason(failure));
+                Notice notice = StatusCode.GROUP_SYNC_FAILED.of(
+                        "reason",
+                        "the local offsets of group " + Printable.of(group) + " cannot be read: "
+                                + Texts.reason(failure));
                 partitions.forEach(at -> problems.add(at.topic(), notice));
             }
             return null;
@@ -155,7 +161,11 @@ final class PlanWriter {
         String group = read.key().group();
         omit(group, read.partition());
         context.unsynced().onNoRoom(read.key());
-        problems.add(read.partition().topic(), StatusCode.SYNC_NOT_COMMITTED.of(Printable.of(group), NO_ROOM));
+        problems.add(
+                read.partition().topic(),
+                StatusCode.GROUP_SYNC_FAILED.of(
+                        "reason",
+                        "the offsets of group " + Printable.of(group) + " could not be committed locally: " + NO_ROOM));
     }
 
     private CompletableFuture<Map<PartitionName, PartitionStatus>> statuses(List<Read> reads) {
@@ -231,7 +241,7 @@ final class PlanWriter {
                     problems.add(
                             status.id().topic(),
                             StatusCode.SYNC_GROUP_CHANGED.of(
-                                    Printable.of(row.key().group())));
+                                    "group", Printable.of(row.key().group())));
                 }
             });
         }
@@ -270,7 +280,8 @@ final class PlanWriter {
     }
 
     Void notStored(Throwable failure) {
-        problems.add(StatusCode.SYNC_NOT_STORED.of(Texts.reason(failure)));
+        problems.add(StatusCode.GROUP_SYNC_FAILED.of(
+                "reason", "the synced offsets could not be stored: " + Texts.reason(failure)));
         return null;
     }
 }

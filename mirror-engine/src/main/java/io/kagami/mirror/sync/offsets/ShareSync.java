@@ -118,8 +118,11 @@ final class ShareSync {
                 if (failure != null) {
                     problems.add(
                             at.topic(),
-                            StatusCode.SYNC_OFFSET_UNREADABLE.of(
-                                    Printable.of(group), at.topic(), at.partition(), Texts.reason(failure)));
+                            StatusCode.GROUP_SYNC_FAILED.of(
+                                    "reason",
+                                    "the offset of group " + Printable.of(group) + " for " + at.topic() + "-"
+                                            + at.partition() + " cannot be read from the source: "
+                                            + Texts.reason(failure)));
                 } else if (rows.get(at).equals(again.get(at))) {
                     finished.put(
                             scope.key(group, at),

@@ -15,6 +15,7 @@ public final class UnsupportedGroups {
     public static List<Notice> deadLetterQueues(Collection<String> groups) {
         return groups.isEmpty()
                 ? List.of()
-                : List.of(StatusCode.DEAD_LETTER_QUEUES.of(Texts.named(new TreeSet<>(groups), Printable::of)));
+                : List.of(
+                        StatusCode.DEAD_LETTER_QUEUES.of("groups", Texts.named(new TreeSet<>(groups), Printable::of)));
     }
 }

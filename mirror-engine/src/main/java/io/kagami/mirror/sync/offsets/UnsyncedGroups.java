@@ -172,7 +172,9 @@ final class UnsyncedGroups {
         Set<Uuid> ids = shares.isEmpty() ? Set.of() : idsOf(topics);
         shares.stream().filter(share -> ids.contains(share.topicId())).forEach(share -> groups.add(share.group()));
         groups.removeIf(group -> !mirror.config().syncs().groups().matches(group));
-        return groups.isEmpty() ? List.of() : List.of(StatusCode.SHARE_GROUPS.of(Texts.named(groups, Printable::of)));
+        return groups.isEmpty()
+                ? List.of()
+                : List.of(StatusCode.SHARE_GROUPS.of("groups", Texts.named(groups, Printable::of)));
     }
 
     List<Notice> refused(Collection<String> topics) {
@@ -182,7 +184,9 @@ final class UnsyncedGroups {
         SortedSet<String> groups = new TreeSet<>();
         idsOf(topics).stream().filter(this::lacksRoom).forEach(id -> groups.addAll(refused.get(id)));
         groups.removeIf(group -> !mirror.config().syncs().groups().matches(group));
-        return groups.isEmpty() ? List.of() : List.of(StatusCode.GROUPS_REFUSED.of(Texts.named(groups, Printable::of)));
+        return groups.isEmpty()
+                ? List.of()
+                : List.of(StatusCode.GROUPS_REFUSED.of("groups", Texts.named(groups, Printable::of)));
     }
 
     private Set<Uuid> idsOf(Collection<String> topics) {

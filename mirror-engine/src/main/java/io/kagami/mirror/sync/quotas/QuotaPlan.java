@@ -69,12 +69,17 @@ record QuotaPlan(Map<ClientQuota, Double> changes, List<Notice> differences) {
                     .add(quota + " (source " + text(wanted) + ", destination " + text(actual) + ")");
         }
         List<Notice> differences = new ArrayList<>();
-        remaining.forEach((code, texts) ->
-                differences.add(code.of(Texts.some(List.copyOf(texts))).with("count", texts.size())));
+        remaining.forEach((code, texts) -> differences.add(
+                code.of("quotas", Texts.some(List.copyOf(texts))).with("count", texts.size())));
         int brokers = local.brokers();
         if ((anyEqual || remaining.containsKey(StatusCode.QUOTAS_DIFFER)) && source.brokers() != brokers) {
             differences.add(StatusCode.QUOTAS_PER_BROKER.of(
-                    source.brokers(), brokers, 100 * brokers / Math.max(1, source.brokers())));
+                    "source",
+                    source.brokers(),
+                    "destination",
+                    brokers,
+                    "percent",
+                    100 * brokers / Math.max(1, source.brokers())));
         }
         return new QuotaPlan(changes, differences);
     }

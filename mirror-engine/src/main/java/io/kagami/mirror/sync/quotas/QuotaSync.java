@@ -63,7 +63,7 @@ public final class QuotaSync {
     private static SyncTimer.Outcome failed(Throwable failure) {
         Notice notice = failure instanceof ClusterAuthorizationException
                 ? StatusCode.QUOTAS_DENIED.of()
-                : StatusCode.QUOTAS_UNKNOWN.of(Texts.reason(failure));
+                : StatusCode.QUOTAS_UNKNOWN.of("reason", Texts.reason(failure));
         return SyncTimer.Outcome.of(notice.text(), List.of(notice));
     }
 
@@ -106,11 +106,12 @@ public final class QuotaSync {
 
     /** As {@link #compare}. A check runs routinely, so it mentions unreadable quotas only if they should be synced. */
     public CompletableFuture<List<MirrorFinding>> check() {
-        return compare().thenApply(findings -> findings.stream()
-                .filter(found -> isEnabled()
-                        || !(found.notice().is(StatusCode.QUOTAS_DENIED)
-                                || found.notice().is(StatusCode.QUOTAS_UNKNOWN)))
-                .toList());
+        return compare()
+                .thenApply(findings -> findings.stream()
+                        .filter(found -> isEnabled()
+                                || !(found.notice().is(StatusCode.QUOTAS_DENIED)
+                                        || found.notice().is(StatusCode.QUOTAS_UNKNOWN)))
+                        .toList());
     }
 
     /** Empty while the sync is off. */

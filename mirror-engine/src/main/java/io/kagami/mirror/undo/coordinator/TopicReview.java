@@ -237,6 +237,7 @@ record TopicReview(
                         status.error().is(StatusCode.HANDOVER_LOST)
                                 ? status.error().with(Notice.SUBJECTS, status.id())
                                 : StatusCode.UNDO_IMPOSSIBLE.of(
+                                        "reason",
                                         "partition " + status.id().partition() + " has failed: "
                                                 + status.error().cause()));
             }
@@ -244,16 +245,18 @@ record TopicReview(
         if (shared().anyMatch(partition -> source.logs().get(partition).startOffset()
                 < mirror().leftOut(statuses.get(partition).id()).endOffset())) {
             throw new Halt(StatusCode.UNDO_IMPOSSIBLE.of(
+                    "reason",
                     "the source has older records that the mirror's start position has left out, and would lose them"));
         }
         if (past.isPresent() && past.get().partitions(topic().name()) > topic().partitions()) {
-            throw new Halt(StatusCode.UNDO_IMPOSSIBLE.of("it had more partitions at that time"));
+            throw new Halt(StatusCode.UNDO_IMPOSSIBLE.of("reason", "it had more partitions at that time"));
         }
         if (past.isPresent()
                 && !isMirroredTopic()
                 && source.logs().stream().skip(topic().partitions()).anyMatch(log -> log.endOffset() > 0)) {
             throw new Halt(
                     StatusCode.UNDO_IMPOSSIBLE.of(
+                            "reason",
                             "the source's new topic has records in further partitions; undo the recreation without --to first"));
         }
     }

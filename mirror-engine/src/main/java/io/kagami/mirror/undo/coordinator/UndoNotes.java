@@ -69,7 +69,7 @@ final class UndoNotes {
                 Stream.of(preview(topic)).filter(notice -> FORECASTS.stream().noneMatch(notice::is));
         Stream<Notice> added = Stream.ofNullable(appended.get(topic))
                 .filter(records -> records > 0)
-                .map(StatusCode.UNDO_APPENDS::of);
+                .map(StatusCode.UNDO_APPENDS::about);
         return Stream.of(Stream.of(StatusCode.UNDONE.of()), past, added)
                 .flatMap(each -> each)
                 .toArray(Notice[]::new);

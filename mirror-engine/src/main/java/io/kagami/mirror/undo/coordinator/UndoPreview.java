@@ -57,14 +57,16 @@ record UndoPreview(UndoContext context, TopicReview review, UndoPlan plan) {
         return (review.past().isPresent()
                         ? later().thenApply(count -> counted(
                                 StatusCode.UNDO_TO_POINT.of(
-                                        Times.format(review.past().get().timeMs()), count.records()),
+                                        "time", Times.format(review.past().get().timeMs()), "records", count.records()),
                                 count))
                         : restored()
                                 .thenApply(count -> counted(
                                                 StatusCode.UNDO_RESTORES.of(
+                                                        "mistake",
                                                         review.mistake()
                                                                 .orElse(Mistake.DELETE_RECORDS)
                                                                 .phrase(),
+                                                        "records",
                                                         count.records()),
                                                 count)
                                         .with("cause", review.mistake().orElse(Mistake.DELETE_RECORDS))))
@@ -96,12 +98,17 @@ record UndoPreview(UndoContext context, TopicReview review, UndoPlan plan) {
         }
         List<String> unsaved = unsaved();
         if (!unsaved.isEmpty()) {
-            notices.add(StatusCode.UNDO_UNSAVED.of(Texts.some(unsaved)));
+            notices.add(StatusCode.UNDO_UNSAVED.of("partitions", Texts.some(unsaved)));
         }
         if (review.past().isEmpty() && review.newerOffsets() > 0) {
-            notices.add(counted(StatusCode.UNDO_APPENDS.of(review.newerOffsets()), new RemovalCount(0, false)));
+            notices.add(
+                    counted(StatusCode.UNDO_APPENDS.of("records", review.newerOffsets()), new RemovalCount(0, false)));
             if (source.logs().size() != topic().partitions()) {
-                notices.add(StatusCode.UNDO_MOVES_PARTITIONS.of(source.logs().size(), topic().partitions()));
+                notices.add(StatusCode.COMMAND_NOTE.of(
+                        "reason",
+                        "the source's new topic has " + source.logs().size() + " partitions and the old one had "
+                                + topic().partitions()
+                                + ", so each appended key goes to the partition that it has in the old one"));
             }
         }
         if (review.past()
@@ -112,7 +119,8 @@ record UndoPreview(UndoContext context, TopicReview review, UndoPlan plan) {
         Map<String, String> configs = new TreeMap<>(context.target().changes(review.copy(), source));
         review.past().ifPresent(past -> configs.putAll(past.configChanges(topic().name())));
         if (!configs.isEmpty()) {
-            notices.add(StatusCode.UNDO_CONFIGS.of(TargetConfigs.describe(configs)));
+            notices.add(
+                    StatusCode.COMMAND_NOTE.of("reason", "the source's topic gets " + TargetConfigs.describe(configs)));
         }
         if (context.target().keepsHistory(review.copy(), source)) {
             notices.add(StatusCode.UNDO_KEEPS_HISTORY.of());
@@ -268,7 +276,7 @@ record UndoPreview(UndoContext context, TopicReview review, UndoPlan plan) {
                                 .thenApply(batches -> add(scan, batches, endOffset)))
                 .handle((scan, failure) -> {
                     if (failure != null) {
-                        throw new Halt(StatusCode.UNDO_FILE_UNAVAILABLE.of(Texts.reason(failure)));
+                        throw new Halt(StatusCode.UNDO_FILE_UNAVAILABLE.of("reason", Texts.reason(failure)));
                     }
                     return scan.ended() || scan.offset() >= endOffset
                             ? scan.count()

@@ -115,7 +115,13 @@ final class UndoProgress {
 
     Notice notice() {
         return StatusCode.UNDO_STEP
-                .of(List.of(Step.values()).indexOf(step()) + 1, Step.values().length, step().doing)
+                .of(
+                        "number",
+                        List.of(Step.values()).indexOf(step()) + 1,
+                        "steps",
+                        Step.values().length,
+                        "step",
+                        step().doing)
                 .with("detail", detail);
     }
 

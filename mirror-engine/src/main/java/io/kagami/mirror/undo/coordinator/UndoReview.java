@@ -150,18 +150,20 @@ final class UndoReview {
         } else if (topic.role().isForwarded()) {
             return Optional.of(StatusCode.TOPIC_FORWARDED.of());
         } else if (topic.role().isPushed()) {
-            return Optional.of(StatusCode.TOPIC_PUSHED.of(topic.role().pusher()));
+            return Optional.of(StatusCode.TOPIC_PUSHED.of("mirror", topic.role().pusher()));
         } else if (topic.role().isPaused()) {
             return Optional.of(StatusCode.TOPIC_PAUSED.of());
         }
-        return Optional.ofNullable(mirror.config().exclude().excludedBy(name)).map(StatusCode.EXCLUDED_BY_RULE::of);
+        return Optional.ofNullable(mirror.config().exclude().excludedBy(name)).map(StatusCode.EXCLUDED_BY_RULE::about);
     }
 
     private <T> CompletableFuture<Optional<T>> guard(String name, Supplier<CompletableFuture<T>> step) {
         return Stages.map(context.retry(step), Optional::ofNullable, failure -> {
             refuse(
                     name,
-                    failure instanceof Halt halt ? halt.notice() : StatusCode.UNDO_NOT_BEGUN.of(Texts.reason(failure)));
+                    failure instanceof Halt halt
+                            ? halt.notice()
+                            : StatusCode.UNDO_NOT_BEGUN.of("reason", Texts.reason(failure)));
             return Optional.empty();
         });
     }
@@ -194,7 +196,8 @@ final class UndoReview {
                                     name -> sharing(name, names, producers).ifPresent(cause -> refuse(name, cause)));
                         },
                         failure -> {
-                            names.forEach(name -> refuse(name, StatusCode.UNDO_NO_POINT.of(Texts.reason(failure))));
+                            names.forEach(
+                                    name -> refuse(name, StatusCode.UNDO_NO_POINT.of("reason", Texts.reason(failure))));
                             names.clear();
                         }));
     }
@@ -210,7 +213,10 @@ final class UndoReview {
                                 .forEach(entry -> refuse(
                                         entry.topic(),
                                         StatusCode.UNDO_REVERSES_UNDO.of(
-                                                Times.format(past.timeMs()), Times.format(entry.timeMs())))));
+                                                "time",
+                                                Times.format(past.timeMs()),
+                                                "undone",
+                                                Times.format(entry.timeMs())))));
     }
 
     private Optional<Notice> sharing(String name, List<String> selected, Map<String, Set<Long>> producers) {

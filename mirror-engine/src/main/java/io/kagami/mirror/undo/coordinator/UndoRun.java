@@ -138,13 +138,15 @@ final class UndoRun {
                         .put(
                                 name,
                                 StatusCode.UNDO_IMPOSSIBLE.of(
-                                        "its earlier undo has not finished; repeat that one without --to"));
+                                        "reason", "its earlier undo has not finished; repeat that one without --to"));
             } else if (toPoint && plan.toTimeMs() != operation.request().toTimeMs()) {
                 review.refusals()
                         .put(
                                 name,
-                                StatusCode.UNDO_IMPOSSIBLE.of("its undo to " + Times.format(plan.toTimeMs())
-                                        + " has not finished; repeat the command without --to to continue that one"));
+                                StatusCode.UNDO_IMPOSSIBLE.of(
+                                        "reason",
+                                        "its undo to " + Times.format(plan.toTimeMs())
+                                                + " has not finished; repeat the command without --to to continue that one"));
             }
             return true;
         }
@@ -177,14 +179,19 @@ final class UndoRun {
     private TopicResult result(String name, Map<String, Notice> refusals, Throwable failure) {
         Notice cause = failure == null
                 ? null
-                : failure instanceof Halt halt ? halt.notice() : StatusCode.UNDO_NOT_BEGUN.of(Texts.reason(failure));
+                : failure instanceof Halt halt
+                        ? halt.notice()
+                        : StatusCode.UNDO_NOT_BEGUN.of("reason", Texts.reason(failure));
         if (refusals.containsKey(name)) {
             return TopicResults.invalidState(name, refusals.get(name));
         } else if (!refusals.isEmpty() && !isDone(name)) {
             String reason = "the topics are undone together, and "
                     + refusals.keySet().iterator().next() + " is refused";
             return TopicResults.invalidState(
-                    name, context.isUnderWay(name) ? Undos.unfinished(reason) : StatusCode.UNDO_NOT_BEGUN.of(reason));
+                    name,
+                    context.isUnderWay(name)
+                            ? Undos.unfinished(reason)
+                            : StatusCode.UNDO_NOT_BEGUN.of("reason", reason));
         } else if (failure == null && operation.request().isDryRun()) {
             return TopicResult.of(name, Errors.NONE, notes.preview(name));
         } else if (isDone(name)) {

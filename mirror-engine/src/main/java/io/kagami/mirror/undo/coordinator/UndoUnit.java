@@ -133,6 +133,7 @@ final class UndoUnit {
                     throw new Halt(
                             cause.is(StatusCode.TOPIC_PAUSED)
                                     ? StatusCode.UNDO_NOT_BEGUN.of(
+                                            "reason",
                                             "a pause has cancelled the undo; the topic stays paused until you resume it")
                                     : cause);
                 });
@@ -306,7 +307,7 @@ final class UndoUnit {
                                 .thenAccept(configs -> {
                                     if (!configs.isEmpty()) {
                                         throw new Halt(StatusCode.UNDO_CONFIG_REAPPLIED
-                                                .of(TargetConfigs.describe(configs))
+                                                .of("configs", TargetConfigs.describe(configs))
                                                 .with(Notice.SUBJECTS, topic.name()));
                                     }
                                 }));

@@ -192,7 +192,7 @@ public final class Undos {
                 : TopicResults.plus(
                         result,
                         List.of(StatusCode.KEPT_REMAINS
-                                .of(Cause.UNDONE, records)
+                                .of("kind", Cause.UNDONE, "records", records)
                                 .with("bound", ranges.stream().allMatch(KeptRange::isCounted) ? null : "at most")));
     }
 
@@ -211,7 +211,9 @@ public final class Undos {
         if (!repeated) {
             return completedFuture(topics.stream()
                     .map(topic -> TopicResults.invalidState(
-                            topic, StatusCode.UNDO_RUNNING.of(other.request().id())))
+                            topic,
+                            StatusCode.UNDO_RUNNING.of(
+                                    "operation", other.request().id())))
                     .toList());
         }
         operation.waitingFor(other.run()::progress);

@@ -143,7 +143,7 @@ class CutReleaseTest {
 
     @Test
     void offsetsThatCannotBeSetBlockTheReleaseOnlyForAWhile() {
-        problem = StatusCode.CUT_OFFSETS_FAILED.of("no coordinator");
+        problem = StatusCode.CUT_OFFSETS_FAILED.of("reason", "no coordinator");
         CompletableFuture<Void> first = reach(0);
 
         assertThat(reach(1)).isCompletedExceptionally();
@@ -168,7 +168,7 @@ class CutReleaseTest {
     @Test
     void aSlowPartitionIsAwaitedButOneWithoutALeaderIsNot() {
         waitFor(2 * CutRelease.PARTITION_PATIENCE_MS);
-        assertThat(release.waitingFor()).contains(StatusCode.CUT_NOT_REACHED.of("t-1"));
+        assertThat(release.waitingFor()).contains(StatusCode.CUT_NOT_REACHED.of("partitions", "t-1"));
 
         statuses.add(PartitionStatus.unknown(log(1).id(), "no leader"));
         waitFor(CutRelease.PARTITION_PATIENCE_MS);
@@ -193,7 +193,7 @@ class CutReleaseTest {
     @Test
     void aTransactionalGroupThatHasJoinedMeanwhileVoidsTheGuarantee() {
         reach(0);
-        problem = StatusCode.CUT_GROUPS_ACTIVE.of("g");
+        problem = StatusCode.CUT_GROUPS_ACTIVE.of("groups", "g");
 
         assertThat(reach(1)).isCompleted();
         assertThat(header().isMissed()).isTrue();
@@ -226,7 +226,7 @@ class CutReleaseTest {
     void aMissedCutSetsNoOffsetsOfAPartitionThatIsAlreadyWritable() {
         assertThat(run(stored.update(header -> header.missed("abandoned")))).isCompleted();
         released.add(log(1).id());
-        problem = StatusCode.CUT_GROUPS_ACTIVE.of("g");
+        problem = StatusCode.CUT_GROUPS_ACTIVE.of("groups", "g");
         assertThat(run(release.await(List.of(log(0), log(1))))).isCompleted();
         assertThat(reset).containsExactly(log(0));
         assertThat(clamped).isEmpty();
@@ -254,7 +254,7 @@ class CutReleaseTest {
         assertThat(release.waitingFor().map(Notice::code)).contains(StatusCode.CUT_OFFSETS_FAILED.name());
         statuses.add(PartitionStatus.unknown(log(1).id(), "no leader"));
         loop.run(CutRelease.WAIT_MS);
-        assertThat(release.waitingFor()).contains(StatusCode.CUT_NOT_REACHED.of("t-1"));
+        assertThat(release.waitingFor()).contains(StatusCode.CUT_NOT_REACHED.of("partitions", "t-1"));
     }
 
     @Test

@@ -142,20 +142,20 @@ class CutLogsTest {
     @Test
     void aCutIsRefusedIfTheLogEndsOrWasTruncatedBelowIt() {
         assertThat(problem(4)).isNull();
-        assertThat(problem(5)).isEqualTo(StatusCode.CUT_LOG_TRUNCATED.of(PARTITION));
+        assertThat(problem(5)).isEqualTo(StatusCode.CUT_LOG_TRUNCATED.of("partition", PARTITION));
         truncations = Cuts.NONE.with(2, 0);
         assertThat(problem(2)).isNull();
-        assertThat(problem(3)).isEqualTo(StatusCode.CUT_LOG_TRUNCATED.of(PARTITION));
+        assertThat(problem(3)).isEqualTo(StatusCode.CUT_LOG_TRUNCATED.of("partition", PARTITION));
     }
 
     @Test
     void aCutIsRefusedIfDeletionOrCompactionHasPassedIt() {
         log.log().advanceStart(2);
         assertThat(problem(2)).isNull();
-        assertThat(problem(1)).isEqualTo(StatusCode.CUT_LOG_CLEANED.of(PARTITION));
+        assertThat(problem(1)).isEqualTo(StatusCode.CUT_LOG_CLEANED.of("partition", PARTITION));
         compactedOffset = 3;
         assertThat(problem(3)).isNull();
-        assertThat(problem(2)).isEqualTo(StatusCode.CUT_LOG_CLEANED.of(PARTITION));
+        assertThat(problem(2)).isEqualTo(StatusCode.CUT_LOG_CLEANED.of("partition", PARTITION));
     }
 
     @Test
@@ -168,7 +168,7 @@ class CutLogsTest {
                         .transactional()
                         .build());
         log.log().appendMirrored(BatchBuilder.endTxnMarker(5, 1, 0, 7, (short) 0, true, 0));
-        assertThat(problem(0)).isEqualTo(StatusCode.CUT_LOG_CLEANED.of(PARTITION));
+        assertThat(problem(0)).isEqualTo(StatusCode.CUT_LOG_CLEANED.of("partition", PARTITION));
         compactedOffset = -1;
         assertThat(fixture.result(plan(0)).truncationOffset()).isEqualTo(5);
     }

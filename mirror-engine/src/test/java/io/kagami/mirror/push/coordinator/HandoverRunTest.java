@@ -86,6 +86,6 @@ class HandoverRunTest {
     @Test
     void skippedOffsetsAreNoReasonForTheLag() {
         assertThat(lagWith(CAUSE).values()).containsKey("reason");
-        assertThat(lagWith(StatusCode.PUSH_SKIPPED.of(3)).values()).doesNotContainKey("reason");
+        assertThat(lagWith(StatusCode.PUSH_SKIPPED.of("offsets", 3)).values()).doesNotContainKey("reason");
     }
 }

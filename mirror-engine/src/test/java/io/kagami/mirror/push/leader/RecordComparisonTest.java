@@ -126,7 +126,7 @@ class RecordComparisonTest {
                                 0, own.length(), own.length(), 0, offset -> 0, from -> log(own, from)))
                 .run(log(target, 0), 0, target.length())
                 .difference();
-        assertThat(difference).isEqualTo(expected == null ? null : expected.of(1));
+        assertThat(difference).isEqualTo(expected == null ? null : expected.of("offset", 1));
     }
 
     @ParameterizedTest

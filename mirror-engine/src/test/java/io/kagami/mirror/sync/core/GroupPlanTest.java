@@ -166,7 +166,8 @@ class GroupPlanTest {
     @Test
     void aGroupOfAnotherTypeIsNamedAndLeftAlone() {
         for (GroupPlan plan : List.of(plan(consumer(160), share(150, -1)), plan(share(160, -1), consumer(150)))) {
-            assertThat(plan.notices()).containsExactly(new Problem(PARTITION, StatusCode.SYNC_GROUP_TYPE.of("g")));
+            assertThat(plan.notices())
+                    .containsExactly(new Problem(PARTITION, StatusCode.SYNC_GROUP_TYPE.of("group", "g")));
             assertThat(plan.rows()).isEmpty();
             assertThat(plan.commits()).isEmpty();
         }
@@ -185,7 +186,8 @@ class GroupPlanTest {
                 null);
 
         assertThat(plan.notices())
-                .containsExactly(new Problem(left.partition(), StatusCode.SYNC_NOT_MIRRORING.of("left", 0)));
+                .containsExactly(new Problem(
+                        left.partition(), StatusCode.SYNC_NOT_MIRRORING.of("topic", "left", "partition", 0)));
         assertThat(plan.commits()).map(commit -> commit.row().key()).containsExactly(KEY);
         assertThat(plan.rowsBefore(topic -> false)).containsOnlyKeys(KEY);
     }

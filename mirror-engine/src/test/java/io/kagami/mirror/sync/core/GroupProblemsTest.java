@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 class GroupProblemsTest {
     private static final List<String> TOPICS = List.of("failed", "postponed", "synced");
-    private static final Notice ERROR = StatusCode.SYNC_GROUP_TYPE.of("g");
+    private static final Notice ERROR = StatusCode.SYNC_GROUP_TYPE.of("group", "g");
 
     private final GroupProblems problems = new GroupProblems();
 
@@ -37,7 +37,7 @@ class GroupProblemsTest {
 
     @Test
     void theListIsBounded() {
-        IntStream.range(0, 10).forEach(i -> problems.add("failed", StatusCode.SYNC_GROUP_TYPE.of(i % 5)));
+        IntStream.range(0, 10).forEach(i -> problems.add("failed", StatusCode.SYNC_GROUP_TYPE.of("group", i % 5)));
         assertThat(problems.of(TOPICS)).hasSize(5);
         problems.add("failed", ERROR);
         assertThat(problems.of(TOPICS)).hasSize(6).endsWith(StatusCode.SYNC_MORE_PROBLEMS.of());

@@ -185,8 +185,9 @@ public final class ProduceHandler implements Handler {
             return append(partition, batch, call, answer);
         }
         if (transactional(batch)) {
-            String reason =
-                    StatusCode.FORWARD_TRANSACTIONAL.of(partition.topic()).text();
+            String reason = StatusCode.FORWARD_TRANSACTIONAL
+                    .of("topic", partition.topic())
+                    .text();
             return refuseReadOnly(partition, batch, reason, call, answer);
         }
         Verdict refusal = checker(partition, call).checkHeader(batch, call.version());

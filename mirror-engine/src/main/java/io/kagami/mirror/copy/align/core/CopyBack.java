@@ -110,6 +110,6 @@ public record CopyBack(
 
     /** The failure of a partition whose source has lost the records from this offset on. */
     public Failure lostFrom(long offset) {
-        return Failure.permanent(StatusCode.HANDOVER_LOST.of(offset, endOffset() - 1));
+        return Failure.permanent(StatusCode.HANDOVER_LOST.of("firstOffset", offset, "lastOffset", endOffset() - 1));
     }
 }

@@ -45,24 +45,24 @@ public final class BatchRules {
         if (walk.batches() == 0) {
             return walk.fault() == null
                     ? new Verdict.Nothing()
-                    : new Verdict.Failed(Failure.retryable(StatusCode.CORRUPT_BATCH.of(walk.fault())));
+                    : new Verdict.Failed(Failure.retryable(StatusCode.CORRUPT_BATCH.of("reason", walk.fault())));
         }
         long restartAt = -1;
         if (walk.firstOffset() < facts.askedOffset()) {
             if (!facts.localEmpty()) {
                 // it may have lost its newest records and written others
-                return new Verdict.Failed(
-                        Failure.realign(StatusCode.BATCH_OVERLAPS.of(facts.askedOffset(), walk.firstOffset())));
+                return new Verdict.Failed(Failure.realign(
+                        StatusCode.BATCH_OVERLAPS.of("offset", facts.askedOffset(), "baseOffset", walk.firstOffset())));
             }
             if (walk.nextOffset() <= facts.askedOffset()) {
-                return new Verdict.Failed(
-                        Failure.retryable(StatusCode.BATCH_TOO_LOW.of(facts.askedOffset(), walk.nextOffset())));
+                return new Verdict.Failed(Failure.retryable(
+                        StatusCode.BATCH_TOO_LOW.of("offset", facts.askedOffset(), "endOffset", walk.nextOffset())));
             }
             restartAt = walk.firstOffset();
         }
         if (walk.firstEpoch() >= 0 && walk.firstEpoch() < facts.askedEpoch()) {
-            return new Verdict.Failed(Failure.realign(
-                    StatusCode.EPOCH_OUT_OF_ORDER.of(walk.firstEpoch(), walk.firstOffset(), facts.askedEpoch())));
+            return new Verdict.Failed(Failure.realign(StatusCode.EPOCH_OUT_OF_ORDER.of(
+                    "epoch", walk.firstEpoch(), "offset", walk.firstOffset(), "previous", facts.askedEpoch())));
         }
         if (facts.metadataEpoch() >= 0 && walk.maxEpoch() > facts.metadataEpoch()) {
             return new Verdict.RefreshMetadata("a batch has leader epoch " + walk.maxEpoch()

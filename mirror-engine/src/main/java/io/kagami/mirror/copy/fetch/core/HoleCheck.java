@@ -42,7 +42,8 @@ public final class HoleCheck {
             // a compressed message of v0/v1 carries its last offset: nothing to tell a hole by
             if (base > expected && BatchHeader.magic(batches, at) >= 2) {
                 if (highWatermark >= 0 && base >= highWatermark) {
-                    return new Verdict.Refuse(StatusCode.BATCH_TOO_HIGH.of(base, highWatermark));
+                    return new Verdict.Refuse(
+                            StatusCode.BATCH_TOO_HIGH.of("offset", base, "highWatermark", highWatermark));
                 }
                 // what follows in the same answer would contradict a damaged offset; behind the last batch nothing does
                 boolean vouched = at + BatchHeader.sizeInBytes(batches, at) < start + validBytes;

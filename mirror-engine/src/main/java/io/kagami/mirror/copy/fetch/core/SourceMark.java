@@ -20,10 +20,12 @@ public record SourceMark(int leaderEpoch, long start, long end) {
             return null;
         }
         if (later.start() >= 0 && later.start() < start) {
-            return StatusCode.SOURCE_OFFSET_DECREASED.of("log start", start, later.start(), leaderEpoch);
+            return StatusCode.SOURCE_OFFSET_DECREASED.of(
+                    "bound", "log start", "previous", start, "offset", later.start(), "epoch", leaderEpoch);
         }
         if (later.end() >= 0 && later.end() < end) {
-            return StatusCode.SOURCE_OFFSET_DECREASED.of("end", end, later.end(), leaderEpoch);
+            return StatusCode.SOURCE_OFFSET_DECREASED.of(
+                    "bound", "end", "previous", end, "offset", later.end(), "epoch", leaderEpoch);
         }
         return null;
     }

@@ -231,7 +231,8 @@ final class Commits {
             if (!chain.resolve(anchors, commitsKnown, fromStart, unmatched)) {
                 mismatches.put(
                         key.log(),
-                        StatusCode.CUT_MISMATCH.of("producer " + key.producer().id() + " in " + key.log()));
+                        StatusCode.CUT_MISMATCH.of(
+                                "producer", "producer " + key.producer().id() + " in " + key.log()));
             } else if (chain.unresolvedMarkers() == 0) {
                 all.remove();
                 if (chain.commits().isEmpty() && (fromStart || bumped || !chain.hasStart())) {

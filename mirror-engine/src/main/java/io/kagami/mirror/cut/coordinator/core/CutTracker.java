@@ -194,7 +194,7 @@ public final class CutTracker {
     public Optional<Notice> onEnds(SourceEnds ends) {
         for (TrackedLog log : shortened(ends)) {
             if (log.isAwaited()) {
-                return Optional.of(StatusCode.CUT_LOG_TRUNCATED.of(log + " on the source"));
+                return Optional.of(StatusCode.CUT_LOG_TRUNCATED.of("partition", log + " on the source"));
             }
             topics.leave(log.topic());
         }
@@ -272,12 +272,12 @@ public final class CutTracker {
             return Optional.empty();
         }
         if (!log.onTruncations(scan.truncations())) {
-            return giveUp(log, StatusCode.CUT_LOG_TRUNCATED.of(log));
+            return giveUp(log, StatusCode.CUT_LOG_TRUNCATED.of("partition", log));
         }
         if (scan.endOffset() >= 0) {
             boolean empty = log.origin() == TrackedLog.Origin.NEW && log.scannedOffset() == 0;
             if (scan.skipped() && !empty && scan.startOffset() > log.end()) {
-                return giveUp(log, StatusCode.CUT_RECORDS_MISSED.of(log));
+                return giveUp(log, StatusCode.CUT_RECORDS_MISSED.of("partition", log));
             }
             // What was copied before the first scan may have been compacted, by records that are not copied yet.
             if (log.scannedOffset() < 0 && log.topic().isInside()) {
@@ -369,7 +369,8 @@ public final class CutTracker {
         }
         return commits.onState(partition, offset, state, nowMs)
                 ? Optional.empty()
-                : Optional.of(StatusCode.CUT_MISMATCH.of("transactional ID " + Printable.of(state.transactionalId())));
+                : Optional.of(StatusCode.CUT_MISMATCH.of(
+                        "producer", "transactional ID " + Printable.of(state.transactionalId())));
     }
 
     /**

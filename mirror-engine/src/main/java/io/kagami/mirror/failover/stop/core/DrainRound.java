@@ -6,6 +6,7 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.EndOffsets.End;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.Reason;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.use.TopicUse.Producers;
 import io.kagami.protocol.use.TopicUse.Writes;
@@ -21,7 +22,6 @@ import java.util.stream.Stream;
  * @param requestedAtMs when the source's end offsets were requested
  */
 public record DrainRound(List<Topic> topics, long requestedAtMs) {
-    private static final String DETAIL = "detail";
 
     /**
      * @param obstacles those of the topic as a whole
@@ -40,7 +40,7 @@ public record DrainRound(List<Topic> topics, long requestedAtMs) {
                 obstacle.map(part::about).ifPresent(all::add);
             }
             if (all.isEmpty() && !forwarded && !producers.haveStopped()) {
-                all.add(StatusCode.DRAIN_NOT_IDLE.of(producers.quietSeconds()));
+                all.add(StatusCode.DRAIN_NOT_IDLE.of("seconds", producers.quietSeconds()));
             }
             return all;
         }
@@ -55,14 +55,14 @@ public record DrainRound(List<Topic> topics, long requestedAtMs) {
             if (producers.writes() == Writes.ACTIVE) {
                 all.add(StatusCode.DRAIN_PRODUCERS.of());
             } else if (producers.writes() == Writes.PAUSED && producers.remainingMs() > timeoutMs) {
-                all.add(StatusCode.DRAIN_NOT_IDLE.of(producers.quietSeconds()));
+                all.add(StatusCode.DRAIN_NOT_IDLE.of("seconds", producers.quietSeconds()));
             }
             for (Partition part : partitions) {
                 part.incompleteness()
                         .map(obstacle -> obstacle.is(StatusCode.DRAIN_LAG) && part.lacksSpace()
                                 ? StatusCode.DRAIN_DISK_FULL.of()
                                 : obstacle)
-                        .filter(obstacle -> !passes(obstacle))
+                        .filter(obstacle -> !passes(obstacle) || part.prolongs(obstacle))
                         .map(part::about)
                         .ifPresent(all::add);
             }
@@ -87,33 +87,40 @@ public record DrainRound(List<Topic> topics, long requestedAtMs) {
         private Optional<Notice> openTransaction() {
             return status.openTransaction() < 0
                     ? Optional.empty()
-                    : Optional.of(StatusCode.DRAIN_OPEN_TRANSACTION.of(status.openTransaction()));
+                    : Optional.of(StatusCode.DRAIN_OPEN_TRANSACTION.of("offset", status.openTransaction()));
         }
 
         /** Empty if the destination has all that the source had. */
         private Optional<Notice> incompleteness() {
             long lag = end.offset() - status.fetch().mirroredEnd();
             if (end.error() != null) {
-                return detailed(StatusCode.DRAIN_END_UNKNOWN.of(end.error()));
+                return detailed(StatusCode.DRAIN_END_UNKNOWN.of("reason", end.error()));
             } else if (status.log().isEmpty()) {
                 return Optional.of(
-                        status.isUnknown() ? StatusCode.STATE_UNKNOWN.of(status.note()) : StatusCode.LOG_OFFLINE.of());
+                        status.isUnknown()
+                                ? StatusCode.STATE_UNKNOWN.of("reason", status.note())
+                                : StatusCode.LOG_OFFLINE.of());
             } else if (lag < 0) {
-                return detailed(StatusCode.DRAIN_SOURCE_BEHIND.of(end.offset()));
+                return detailed(StatusCode.DRAIN_SOURCE_BEHIND.of("offset", end.offset()));
             } else if (status.reportedPhase() != Phase.MIRRORING) {
-                return detailed(StatusCode.DRAIN_NOT_MIRRORING.of(status.stateName()));
+                return detailed(StatusCode.DRAIN_NOT_MIRRORING.of("state", status.stateName()));
             }
-            return lag > 0 ? detailed(StatusCode.DRAIN_LAG.of(lag)) : openTransaction();
+            return lag > 0 ? detailed(StatusCode.DRAIN_LAG.of("records", lag)) : openTransaction();
         }
 
         /** Adds the partition's failure or stall. */
         private Optional<Notice> detailed(Notice obstacle) {
             return Optional.of(obstacle.with(
-                    DETAIL,
-                    Optional.ofNullable(status.error())
-                            .or(status::stall)
-                            .map(Notice::text)
-                            .orElse(null)));
+                    "detail", fault().map(fault -> Reason.of(fault::text)).orElse(null)));
+        }
+
+        private Optional<Notice> fault() {
+            return Optional.ofNullable(status.error()).or(status::stall);
+        }
+
+        /** A failed or stalled partition does not catch up. An open transaction ends on the source all the same. */
+        private boolean prolongs(Notice obstacle) {
+            return fault().isPresent() && !obstacle.is(StatusCode.DRAIN_OPEN_TRANSACTION);
         }
     }
 
@@ -124,13 +131,12 @@ public record DrainRound(List<Topic> topics, long requestedAtMs) {
     /** Whether the obstacle only needs time. A drain mirrors new partitions, and the mirror can pass an end offset that was read before its own. */
     private static boolean passes(Notice obstacle) {
         return isWatch(obstacle)
-                || (!obstacle.values().containsKey(DETAIL)
-                        && Stream.of(
-                                        StatusCode.DRAIN_PARTITIONS_DIFFER,
-                                        StatusCode.DRAIN_SOURCE_BEHIND,
-                                        StatusCode.DRAIN_NOT_MIRRORING,
-                                        StatusCode.DRAIN_LAG,
-                                        StatusCode.DRAIN_OPEN_TRANSACTION)
-                                .anyMatch(obstacle::is));
+                || Stream.of(
+                                StatusCode.DRAIN_PARTITIONS_DIFFER,
+                                StatusCode.DRAIN_SOURCE_BEHIND,
+                                StatusCode.DRAIN_NOT_MIRRORING,
+                                StatusCode.DRAIN_LAG,
+                                StatusCode.DRAIN_OPEN_TRANSACTION)
+                        .anyMatch(obstacle::is);
     }
 }

@@ -147,7 +147,9 @@ public record ReceiptDraft(String mirror, String sourceClusterId, ReceiptGroups 
         if (copy != null && copy.restoredOffset() < copy.endOffset()) {
             figures = figures.atLeast(copy.endOffset());
         } else if (copy != null) {
-            remarks.add(StatusCode.HANDOVER_RESTORED.of(copy.endOffset() - 1).text());
+            remarks.add(StatusCode.HANDOVER_RESTORED
+                    .of("lastOffset", copy.endOffset() - 1)
+                    .text());
         }
         if (report.position() != null && report.position().stopId() != stopId) {
             remarks.add("nothing was mirrored since the previous stop");
@@ -192,7 +194,7 @@ public record ReceiptDraft(String mirror, String sourceClusterId, ReceiptGroups 
                 .toList();
         return exceeded.isEmpty()
                 ? List.of()
-                : List.of(
-                        StatusCode.OFFSET_GAP_EXCEEDED.of(Printable.list(exceeded, String::valueOf, PARTITIONS_NAMED)));
+                : List.of(StatusCode.OFFSET_GAP_EXCEEDED.of(
+                        "names", Printable.list(exceeded, String::valueOf, PARTITIONS_NAMED)));
     }
 }

@@ -43,7 +43,7 @@ public final class StopRules {
     public static Optional<Notice> forceReason(
             LocalTopic topic, List<PartitionStatus> parts, ToLongFunction<MirrorPartition> handedOverOffset) {
         Optional<Notice> unknown =
-                name(parts, PartitionStatus::isUnknown, PartitionStatus::note).map(StatusCode.STOP_OF_UNKNOWN::of);
+                name(parts, PartitionStatus::isUnknown, PartitionStatus::note).map(StatusCode.STOP_OF_UNKNOWN::about);
         if (unknown.isPresent()) {
             return unknown;
         }
@@ -63,7 +63,7 @@ public final class StopRules {
                                 + (part.error() == null
                                         ? ""
                                         : ": " + part.error().text()))
-                .map(StatusCode.STOP_OF_UNALIGNED::of);
+                .map(StatusCode.STOP_OF_UNALIGNED::about);
     }
 
     private static boolean isStarting(PartitionStatus part) {

@@ -32,7 +32,8 @@ public record Ties(List<Set<String>> sets) {
                         .sorted()
                         .toList();
                 if (!staying.isEmpty() && staying.size() < set.size()) {
-                    Notice cause = StatusCode.DRAIN_TIED.of(Printable.list(staying, topic -> topic, TOPICS_NAMED));
+                    Notice cause =
+                            StatusCode.DRAIN_TIED.of("names", Printable.list(staying, topic -> topic, TOPICS_NAMED));
                     set.stream().filter(moving::contains).forEach(topic -> held.put(topic, cause));
                     moving.removeAll(set);
                 }

@@ -140,8 +140,9 @@ public record HandoverState(
     }
 
     private HandoverState afterClosed(List<PushedTopic> seen, List<PushStatus> statuses, Notice reason) {
-        Map<String, Long> indexes = seen.stream().collect(Collectors.toMap(PushedTopic::name, topic -> topic.push()
-                .index()));
+        Map<String, Long> indexes = seen.stream()
+                .collect(Collectors.toMap(
+                        PushedTopic::name, topic -> topic.push().index()));
         boolean complete = statuses.stream()
                 .allMatch(status ->
                         status.finalAtIndex() == indexes.get(status.id().topic()));
@@ -157,7 +158,7 @@ public record HandoverState(
         return with(topics, progress, true)
                 .to(
                         stageOf(topics) == Stage.CLOSED ? Step.SEAL : Step.OBSERVE,
-                        StatusCode.HANDOVER_RESTORING_CONFIGS.of());
+                        StatusCode.WAITING.of("reason", "the target's configs are being restored"));
     }
 
     public HandoverState afterRestore() {
@@ -172,8 +173,8 @@ public record HandoverState(
     /** A step has failed for a reason that may pass. */
     public HandoverState afterFailure(String reason) {
         return step == Step.REVERT
-                ? to(Step.REVERT, StatusCode.HANDOVER_REOPENING.of(reason))
-                : to(Step.OBSERVE, StatusCode.HANDOVER_RETRYING.of(reason));
+                ? to(Step.REVERT, StatusCode.HANDOVER_REOPENING.of("reason", reason))
+                : to(Step.OBSERVE, StatusCode.HANDOVER_RETRYING.of("reason", reason));
     }
 
     public HandoverState cancel(Notice cause) {
@@ -230,8 +231,8 @@ public record HandoverState(
                         : Optional.empty())
                 .map(this::cancel)
                 .or(() -> nowMs >= progress.deadlineMs
-                        ? Optional.of(
-                                revert(List.of(StatusCode.NOT_HANDED_OVER.of(commandTimeoutMs / 1000), waitingFor)))
+                        ? Optional.of(revert(
+                                List.of(StatusCode.NOT_HANDED_OVER.of("seconds", commandTimeoutMs / 1000), waitingFor)))
                         : Optional.empty());
     }
 }

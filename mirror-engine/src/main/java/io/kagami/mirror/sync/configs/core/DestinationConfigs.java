@@ -118,7 +118,8 @@ public record DestinationConfigs(
                 differences.add(
                         change.action() == Action.HELD
                                 ? held.apply(change.why()).with("config", change.key())
-                                : StatusCode.CONFIG_REFUSED.of(change.key(), change.value(), change.why()));
+                                : StatusCode.CONFIG_REFUSED.of(
+                                        "config", change.key(), "source", change.value(), "reason", change.why()));
             }
         }
         new TreeMap<>(source.values()).forEach((key, wanted) -> {
@@ -129,7 +130,8 @@ public record DestinationConfigs(
                     && !named.contains(key)
                     && !wanted.trim().equals(actual)) {
                 StatusCode code = excluded.test(key) ? StatusCode.CONFIG_EXCLUDED : StatusCode.CONFIG_DIFFERS;
-                differences.add(code.of(key, wanted, actual == null ? "unset" : actual));
+                differences.add(
+                        code.of("config", key, "source", wanted, "destination", actual == null ? "unset" : actual));
             }
         });
         return differences;

@@ -24,7 +24,10 @@ public record HeldRecords(boolean deleted, boolean compacted) {
         String start = RetentionRules.START_HELD + "=false";
         String compaction = RetentionRules.COMPACTION_HELD + "=false";
         return StatusCode.HELD_AFTER_STOP.of(
-                participle(), deleted && compacted ? start + "," + compaction : deleted ? start : compaction);
+                "removed",
+                participle(),
+                "config",
+                deleted && compacted ? start + "," + compaction : deleted ? start : compaction);
     }
 
     public boolean any() {

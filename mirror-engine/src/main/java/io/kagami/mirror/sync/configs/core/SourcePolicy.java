@@ -72,7 +72,7 @@ public final class SourcePolicy {
     /** Present if the end of a hold leaves the topic without a policy, or has left it so. */
     public static Optional<Notice> suspension(DestinationConfigs topic) {
         return remaining(topic).isEmpty() && !of(topic).isEmpty()
-                ? Optional.of(StatusCode.POLICY_SUSPENDED.of(String.join(",", of(topic))))
+                ? Optional.of(StatusCode.POLICY_SUSPENDED.of("policy", String.join(",", of(topic))))
                 : Optional.empty();
     }
 

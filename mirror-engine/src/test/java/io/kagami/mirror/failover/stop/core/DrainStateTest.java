@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Test;
 
 class DrainStateTest {
     private static final long LATE_MS = Drain.WAIT_MS;
-    private static final Notice DENIED = StatusCode.DRAIN_SYNC_FAILED.of("denied");
-    private static final Notice UNDECIDED = StatusCode.SOURCE_GROUPS_UNDECIDED.of("g");
+    private static final Notice DENIED = StatusCode.DRAIN_SYNC_FAILED.of("reason", "denied");
+    private static final Notice UNDECIDED = StatusCode.SOURCE_GROUPS_UNDECIDED.of("groups", "g");
 
     private DrainState state = DrainState.begin(new DrainState.Times(0, Drain.WAIT_MS, 0));
 
@@ -114,7 +114,7 @@ class DrainStateTest {
         assertThat(written("a", Writes.PAUSED, LATE_MS).lastingObstacles(LATE_MS))
                 .isEmpty();
         assertThat(written("a", Writes.PAUSED, LATE_MS + 1).lastingObstacles(LATE_MS))
-                .containsExactly(StatusCode.DRAIN_NOT_IDLE.of(60));
+                .containsExactly(StatusCode.DRAIN_NOT_IDLE.of("seconds", 60));
         assertThat(written("a", Writes.ACTIVE, 1).lastingObstacles(LATE_MS))
                 .containsExactly(StatusCode.DRAIN_PRODUCERS.of());
         assertThat(topic(Statuses.failed("a", 1, StatusCode.LOG_OFFLINE.of()), 10)
@@ -201,7 +201,7 @@ class DrainStateTest {
     @Test
     void aFailedSwitchReopensAndSyncsAgain() {
         close(0);
-        state = state.afterFailedSwitch(StatusCode.DRAIN_SWITCH_FAILED.of("a direct write"));
+        state = state.afterFailedSwitch(StatusCode.DRAIN_SWITCH_FAILED.of("reason", "a direct write"));
         assertStep(Step.REOPEN);
         assertThat(state.afterReopening(LATE_MS).step()).isEqualTo(Step.REPORT);
         assertWaits("a", StatusCode.DRAIN_SWITCH_FAILED);

@@ -34,8 +34,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ReceiptDraftTest {
     private static final long STOP_ID = 7;
     private static final long NOW_MS = 100_000;
-    private static final Notice SHARE = StatusCode.SHARE_GROUPS.of("q");
-    private static final Notice DAMAGE = StatusCode.DAMAGE_LOST.of(1, 2);
+    private static final Notice SHARE = StatusCode.SHARE_GROUPS.of("groups", "q");
+    private static final Notice DAMAGE = StatusCode.DAMAGE_LOST.of("firstOffset", 1, "lastOffset", 2);
 
     private static ReceiptDraft draft(Notice... differences) {
         return new ReceiptDraft("m", "source", ReceiptGroups.of(List.of()), List.of(differences));
@@ -70,7 +70,7 @@ class ReceiptDraftTest {
 
     @Test
     void eachDifferenceHasItsCodeAndEveryPossibleSkipIsListed() {
-        Notice behind = StatusCode.GROUPS_BEHIND.of("g");
+        Notice behind = StatusCode.GROUPS_BEHIND.of("groups", "g");
         Receipt receipt = draft(SHARE, DAMAGE, behind, Consequence.SKIPS.mark(behind), StatusCode.CONFIGS_NOT_READ.of())
                 .ofStop(topic(), NOW_MS, List.of(), null, 5L);
         assertThat(receipt.differences()).hasSize(5).startsWith(SHARE.text(), DAMAGE.cause());
@@ -143,7 +143,7 @@ class ReceiptDraftTest {
         assertThat(row(report(STOP_ID, NOW_MS, 119, 120), restored(119)).recordsBehind())
                 .isEqualTo(1);
         assertThat(row(report(STOP_ID, NOW_MS, 120, 121), restored(120)).remark())
-                .isEqualTo(StatusCode.HANDOVER_RESTORED.of(119).text());
+                .isEqualTo(StatusCode.HANDOVER_RESTORED.of("lastOffset", 119).text());
     }
 
     @Test
@@ -169,8 +169,8 @@ class ReceiptDraftTest {
     void aHandoverMissesNoRecords() {
         PushedTopic topic = new PushedTopic(
                 "t", Uuid.ONE_UUID, new Push("m", 1, STOP_ID, Push.Stage.HANDED_OVER, false, null, List.of()));
-        Receipt receipt =
-                draft(StatusCode.HANDOVER_OFFSETS_DIFFER.of("g")).ofHandover(topic, List.of(0L, 8L), false, NOW_MS);
+        Receipt receipt = draft(StatusCode.HANDOVER_OFFSETS_DIFFER.of("groups", "g"))
+                .ofHandover(topic, List.of(0L, 8L), false, NOW_MS);
         assertThat(receipt.handover()).isTrue();
         assertThat(receipt.partitions())
                 .hasSize(2)

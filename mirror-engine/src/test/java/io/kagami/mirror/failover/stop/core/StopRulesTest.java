@@ -62,12 +62,13 @@ class StopRulesTest {
     void aNewLogNeedsForceUnlessItIsKnownToBeEmpty() {
         assertThat(reason(null, EMPTY)).isEmpty();
         assertThat(reason(STARTING, EMPTY)).isEmpty();
-        assertThat(reason(null, FILLED)).contains(StatusCode.STOP_OF_UNALIGNED.of("0 (NONE)"));
+        assertThat(reason(null, FILLED)).contains(StatusCode.STOP_OF_UNALIGNED.of("partitions", "0 (NONE)"));
         assertThat(reason(STARTING, FILLED)).isPresent();
         assertThat(reason(STARTING, null)).isPresent();
         assertThat(reason(REALIGNING, EMPTY)).isPresent();
         assertThat(reason(MIRRORING, FILLED)).isEmpty();
-        assertThat(reason(Refill.NONE, UNKNOWN, -1)).contains(StatusCode.STOP_OF_UNKNOWN.of("0 (no leader)"));
+        assertThat(reason(Refill.NONE, UNKNOWN, -1))
+                .contains(StatusCode.STOP_OF_UNKNOWN.of("partitions", "0 (no leader)"));
     }
 
     @Test
@@ -81,7 +82,8 @@ class StopRulesTest {
     @Test
     void aRefillNeedsForceUntilItHasCaughtUp() {
         PartitionStatus caughtUp = Statuses.mirroring("t", 10, 0, -1);
-        assertThat(reason(Refill.RECOPY, part(MIRRORING, FILLED), -1)).contains(StatusCode.STOP_OF_RECOPY.of("m"));
+        assertThat(reason(Refill.RECOPY, part(MIRRORING, FILLED), -1))
+                .contains(StatusCode.STOP_OF_RECOPY.of("mirror", "m"));
         assertThat(reason(Refill.RECOPY, caughtUp, -1)).isEmpty();
         assertThat(reason(
                         Refill.RECOPY,
@@ -101,7 +103,7 @@ class StopRulesTest {
         PartitionState state = state(phase, Origin.FAILURE, StatusCode.RECOPYING.of());
 
         assertThat(reason(Refill.RECOPY, Statuses.of("t", state, FILLED, 0, -1, null), -1))
-                .contains(StatusCode.STOP_OF_RECOPY.of("m"));
+                .contains(StatusCode.STOP_OF_RECOPY.of("mirror", "m"));
     }
 
     @Test

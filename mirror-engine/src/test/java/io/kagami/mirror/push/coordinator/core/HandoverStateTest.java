@@ -23,8 +23,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class HandoverStateTest {
     private static final long TIMEOUT_MS = 60_000;
     private static final long INDEX = 7;
-    private static final Notice LAG = StatusCode.HANDOVER_LAG.of(1);
-    private static final Notice MEMBERS = StatusCode.HANDOVER_ACTIVE_GROUPS.of("g");
+    private static final Notice LAG = StatusCode.HANDOVER_LAG.of("offsets", 1);
+    private static final Notice MEMBERS = StatusCode.HANDOVER_ACTIVE_GROUPS.of("groups", "g");
 
     private HandoverState state = HandoverState.begin(topics(Stage.PUSHING), Optional.empty(), TIMEOUT_MS, 0);
 
@@ -77,7 +77,7 @@ class HandoverStateTest {
         observe(Stage.PUSHING, statuses(30, 5, -1), 100_000, Step.OBSERVE);
         assertThat(interruption(topics(Stage.PUSHING), 109_999)).isEmpty();
         assertThat(interruption(topics(Stage.PUSHING), 110_000).orElseThrow().causes())
-                .containsExactly(StatusCode.NOT_HANDED_OVER.of(60), LAG);
+                .containsExactly(StatusCode.NOT_HANDED_OVER.of("seconds", 60), LAG);
         assertThat(state.closing()).isFalse();
         observe(Stage.PUSHING, statuses(40, 10, -1), 100_000, Step.CLOSE);
         assertThat(state.closing()).isTrue();
@@ -174,7 +174,7 @@ class HandoverStateTest {
         observe(Stage.PUSHING, statuses(10, 10, -1), 0, Step.CLOSE);
         assertThat(state.afterFailure("no quorum"))
                 .extracting(HandoverState::step, HandoverState::waitingFor)
-                .containsExactly(Step.OBSERVE, StatusCode.HANDOVER_RETRYING.of("no quorum"));
+                .containsExactly(Step.OBSERVE, StatusCode.HANDOVER_RETRYING.of("reason", "no quorum"));
     }
 
     @Test

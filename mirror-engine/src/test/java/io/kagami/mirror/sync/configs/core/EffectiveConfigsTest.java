@@ -62,7 +62,7 @@ class EffectiveConfigsTest {
     void differencesAreNamedAndUnappliedRetentionSuspendsCleaning(String inherited, boolean mayClean, String expected) {
         EffectiveConfigs source = EffectiveConfigs.of(configs(inherited), Set.of());
         DestinationConfigs topic = destination("", "");
-        assertThat(topic.differences(source, false, StatusCode.CONFIG_NOT_APPLIED::of))
+        assertThat(topic.differences(source, false, StatusCode.CONFIG_NOT_APPLIED::about))
                 .map(notice -> notice.code() + " " + notice.values())
                 .isEqualTo(expected.isEmpty() ? List.of() : List.of(expected));
         assertThat(RetentionRules.mayClean(topic, source)).isEqualTo(mayClean);

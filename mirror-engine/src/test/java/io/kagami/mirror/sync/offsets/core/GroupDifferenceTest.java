@@ -53,8 +53,8 @@ class GroupDifferenceTest {
                 .filteredOn(difference -> !difference.isExpected())
                 .extracting(difference -> difference.notice("g"))
                 .containsExactly(
-                        StatusCode.GROUPS_SKIPPED.of("g"),
-                        StatusCode.GROUPS_AHEAD.of("g"),
-                        StatusCode.GROUPS_BEHIND.of("g"));
+                        StatusCode.GROUPS_SKIPPED.of("groups", "g"),
+                        StatusCode.GROUPS_AHEAD.of("groups", "g"),
+                        StatusCode.GROUPS_BEHIND.of("groups", "g"));
     }
 }
