@@ -364,7 +364,6 @@ public enum Remedy {
                     "Then run `kagami mirrors push NAME --topics TOPICS --recreate`",
                     "deletes the target's topic and leaves its own records only in kept ranges"),
             "push NAME --topics TOPICS --recreate"),
-    EXPORT("Copy the topic with `kagami storage export ...`, and push from there"),
     REPAIR_CLEANER(
             "Get the target's brokers and their log cleaners running, and the push tries again by itself",
             new Destructive(
