@@ -1,7 +1,6 @@
 package io.kagami.log;
 
 import io.kagami.log.clean.Cleaned;
-import io.kagami.log.clean.CleaningFailed;
 import io.kagami.log.clean.Compactor;
 import io.kagami.log.clean.Pace;
 import io.kagami.log.clean.core.DirtyRange;
@@ -312,9 +311,8 @@ final class OfflineLog implements PartitionLog, LogView {
 
     @Override
     public Cleaned compact(
-            Compactor compactor, long nowMs, LongSupplier bound, LongSupplier removalBound, Executor writer)
-            throws CleaningFailed, Pace.Stopped {
-        return compact(compactor, nowMs, () -> Math.min(bound.getAsLong(), removalBound.getAsLong()), writer);
+            Compactor compactor, long nowMs, LongSupplier bound, LongSupplier removalBound, Executor writer) {
+        throw refusal();
     }
 
     @Override

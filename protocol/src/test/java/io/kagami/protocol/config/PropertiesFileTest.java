@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,15 +24,7 @@ class PropertiesFileTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "UTF-8, false",
-        "UTF-8, true",
-        "ISO-8859-1, false",
-        "UTF-16LE, true",
-        "UTF-16BE, true",
-        "UTF-16LE, false",
-        "UTF-16BE, false"
-    })
+    @CsvSource({"UTF-8, false", "UTF-8, true", "UTF-16LE, true", "UTF-16BE, true"})
     void everyEncodingGivesTheSameValues(Charset charset, boolean bom) throws IOException {
         String text = (bom ? "\ufeff" : "") + "a.b = caf\u00e9 \r\n# comment \\\r\nc.d: 1,\\\r\n  2\r\ne.f=";
         Path path = Files.writeString(dir.resolve("f"), text, charset);
@@ -39,6 +32,29 @@ class PropertiesFileTest {
         assertThat(file.values()).isEqualTo(Map.of("a.b", "caf\u00e9", "c.d", "1,2", "e.f", ""));
         assertThat(file.where("e.f")).isEqualTo(path + ":5");
         assertThat(file.warnings()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"ISO-8859-1, caf\u00e9", "UTF-16LE, a", "UTF-16BE, a", "UTF-32LE, a", "UTF-8, a\ufeffb"})
+    void otherBytesAreRefusedAndNotGuessed(Charset charset, String value) throws IOException {
+        Path path = Files.writeString(dir.resolve("f"), "a.b=" + value, charset);
+        assertThatThrownBy(() -> PropertiesFile.read(path))
+                .isInstanceOf(InvalidConfig.class)
+                .hasMessageContaining(path.toString());
+    }
+
+    @Test
+    void aNoBreakSpaceMayBePartOfAPassword() {
+        String entry = "M required password=\"a\u00a0b\";";
+        assertThat(parse("sasl.jaas.config=" + entry).values()).containsEntry("sasl.jaas.config", entry);
+    }
+
+    @Test
+    void theRefusalOfAQuotedValueNamesTheQuotes() {
+        ClientFile file = new ClientFile(PropertiesSyntax.ofClient("a.b=\"1\"\nc.d=x", "f"), Map.of(), false);
+        assertThat(file.locate(List.of("a.b is wrong", "c.d is wrong")))
+                .containsExactly(
+                        "f:1: a.b is wrong; remove the quotes, which are part of the value", "f:2: c.d is wrong");
     }
 
     @Test
@@ -70,6 +86,7 @@ class PropertiesFileTest {
                 "sasl.jaas.config=M required \\ \n password=\"canary\";",
                 "ssl.keystore.key=-----BEGIN KEY-----\ncanary==\n-----END KEY-----",
                 "ssl.keystore.key=\n-----BEGIN KEY-----\ncanary==\n-----END KEY-----",
+                "sasl.jaas.config=M\u00a0required password=\"canary\";",
                 "ssl.key.password=\ncanary",
                 "ssl.key.password=\\ucanary",
                 "ssl.key.password=${canary:canary}",
