@@ -473,4 +473,19 @@ class EvictionTest {
             assertHistory(moved);
         }
     }
+
+    @Test
+    void withoutTheProducersOfItsEvictedRangeALogStaysOffline() throws IOException {
+        log.evictBelow(4);
+        directory.close();
+        FileDisk disk = new FileDisk();
+        ResumeCheckpoint.delete(disk, home);
+        for (Path file : disk.list(home)) {
+            if (file.getFileName().toString().contains(FileNames.SNAPSHOT)) {
+                disk.delete(file);
+            }
+        }
+        directory = open(root);
+        assertThat(directory.get(NAME).orElseThrow().fault()).isPresent();
+    }
 }

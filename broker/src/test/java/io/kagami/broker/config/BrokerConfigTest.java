@@ -268,4 +268,25 @@ class BrokerConfigTest {
             assertThat(key.rule().violation(key.defaultValue())).as(key.key()).isNull();
         }
     }
+
+    @ParameterizedTest
+    @CsvSource({
+        "max.connections.per.ip=0,                    max.connections.per.ip=1",
+        "max.connections.per.ip.overrides=:5,         max.connections.per.ip.overrides=h:5",
+        "max.connections.per.ip.overrides=h:-1,       max.connections.per.ip.overrides=h:0",
+        "log.retention.hours=0,                       log.retention.hours=1",
+        "log.retention.minutes=9223372036854775807,   log.retention.minutes=-1",
+        "group.consumer.heartbeat.interval.ms=15001,  group.consumer.heartbeat.interval.ms=15000",
+        "group.consumer.max.heartbeat.interval.ms=45000 group.consumer.heartbeat.interval.ms=45000, "
+            + "group.consumer.max.heartbeat.interval.ms=45000 group.consumer.heartbeat.interval.ms=44999"
+    })
+    void aValueThatWouldLockOutClientsOrDeleteEverythingIsRefused(String refused, String accepted) {
+        assertThatThrownBy(() -> parse(refused.split(" "))).isInstanceOf(ConfigFault.class);
+        assertThat(parse(accepted.split(" "))).isNotNull();
+    }
+
+    @Test
+    void aDynamicValueFollowsTheRulesOfTheFile() {
+        assertThatThrownBy(() -> BrokerConfigReader.withDynamic(parse(), Map.of("max.connections", "-1"))).isInstanceOf(ConfigFault.class);
+    }
 }

@@ -41,7 +41,7 @@ import org.apache.kafka.common.protocol.Errors;
 /** The real replica of node 1, with the offsets 0 to 5 in three segments of one batch each. */
 public final class HostedReplica implements AutoCloseable {
     public static final LogOptions PLAIN = new LogOptions(100, Long.MAX_VALUE, 4096, 1024);
-    static final LogOptions COMPACTED = PLAIN.with(new LogOptions.Compaction(true, 0, 0, Long.MAX_VALUE, 0));
+    public static final LogOptions COMPACTED = PLAIN.with(new LogOptions.Compaction(true, 0, 0, Long.MAX_VALUE, 0));
     static final long FLOOR_BYTES = 1 << 20;
 
     public final TestCluster cluster = TestCluster.onRacks("a", "b");

@@ -17,6 +17,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 
@@ -57,6 +59,23 @@ public final class TestCluster {
                     assertThat(method.getName()).isEqualTo("image");
                     return state;
                 });
+    }
+
+    /** For code that also proposes records, which go to the function instead of the state. */
+    public Cluster asNode(int id, Function<ClusterRecord, CompletionStage<ClusterImage>> proposals) {
+        return (Cluster) Proxy.newProxyInstance(Cluster.class.getClassLoader(), new Class<?>[] {Cluster.class},
+            (self, method, arguments) -> switch (method.getName()) {
+                case "image" -> state;
+                case "nodeId" -> id;
+                case "propose" -> proposals.apply((ClusterRecord) arguments[0]);
+                default -> throw new UnsupportedOperationException(method.getName());
+            });
+    }
+
+    /** A broker of the release that lies this many releases back. */
+    public static Registration olderNode(int id, int releases) {
+        Registration node = node(id, id, null);
+        return new Registration(id, node.directoryId(), true, node.endpoints(), null, 1, false, Registration.VERSION - releases);
     }
 
     public PartitionImage partition() {

@@ -1,5 +1,8 @@
 package io.kagami.broker.tools.adopt;
 
+import java.io.RandomAccessFile;
+import static org.assertj.core.api.Assumptions.assumeThat;
+import org.junit.jupiter.params.provider.CsvSource;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -543,5 +546,56 @@ class AdoptionTest {
         Ran ran = run("--old-config=" + old);
         assertThat(ran.code()).as(ran.err()).isZero();
         assertThat(ran.out()).contains("segment.ms=7200000");
+    }
+
+    private void assertRefusedWithoutChange(String... args) throws IOException {
+        Map<String, String> before = tree(source);
+        assertThat(run(args).code()).isEqualTo(StorageCommand.FAILED);
+        assertThat(tree(source)).containsAllEntriesOf(before);
+    }
+
+    @Test
+    void aBrokerDoesNotAdoptItself() throws IOException {
+        assertThat(run("--yes").code()).isZero();
+        source = target;
+        assertRefusedWithoutChange("--yes");
+    }
+
+    @Test
+    void anUnfinishedAdoptionContinuesOnlyWithItsOwnDirectories() throws Exception {
+        assertThat(crashBefore(1, Journal.Way.MOVE)).isTrue();
+        source = Files.createDirectories(dir.resolve("other"));
+        fillSource();
+        assertRefusedWithoutChange("--move", "--yes");
+        assertThat(Adoption.pending(target)).isPresent();
+    }
+
+    @Test
+    void aCopyThatDoesNotFitIsRefusedButAMoveIsNot() throws IOException {
+        try (RandomAccessFile sparse = new RandomAccessFile(source.resolve("t-2/00000000000000000000.timeindex").toFile(), "rw")) {
+            sparse.setLength(Files.getFileStore(dir).getTotalSpace());
+        }
+        assertThat(run().code()).isEqualTo(StorageCommand.FAILED);
+        assertThat(run("--move").code()).isZero();
+    }
+
+    @Test
+    void aMoveToAnotherFileSystemIsRefusedButACopyIsNot() throws IOException {
+        Path memory = Path.of("/dev/shm");
+        assumeThat(Files.isDirectory(memory) && !Files.getFileStore(memory).equals(Files.getFileStore(dir))).isTrue();
+        Files.writeString(config, "log.dirs=" + memory.resolve(dir.getFileName()) + "\nmetrics.listener=\n");
+        assertThat(run("--move").code()).isEqualTo(StorageCommand.FAILED);
+        assertThat(run().code()).isZero();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, false, 1", "true, true, 1", "true, false, 0"})
+    void protectedTopicsGoOnlyToABrokerThatDeniesByDefault(boolean authorizes, boolean allowsWithoutAcl, int code) throws IOException {
+        String authorizer = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer\n";
+        Path old = Files.writeString(dir.resolve("old.properties"), authorizer);
+        if (authorizes) {
+            Files.writeString(config, Files.readString(config) + authorizer + "super.users=User:ANONYMOUS\nallow.everyone.if.no.acl.found=" + allowsWithoutAcl);
+        }
+        assertThat(run("--old-config", old.toString()).code()).isEqualTo(code);
     }
 }

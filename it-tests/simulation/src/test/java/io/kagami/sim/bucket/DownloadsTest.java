@@ -1,5 +1,7 @@
 package io.kagami.sim.bucket;
 
+import io.kagami.protocol.Causes;
+import io.kagami.broker.ConfigFault;
 import static io.kagami.sim.bucket.OffloadWorld.ENABLE;
 import static io.kagami.sim.bucket.OffloadWorld.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -15,6 +17,7 @@ import io.kagami.sim.world.Drive;
 import io.kagami.sim.world.Node;
 import io.kagami.sim.world.World;
 import java.util.Comparator;
+import java.nio.file.Files;
 import java.util.Map;
 import java.util.TreeMap;
 import org.apache.kafka.common.TopicPartition;
@@ -163,6 +166,40 @@ class DownloadsTest {
             Recovered second = new Recovered(o.world, "second", o.settings).open(own);
             assertThat(table(second)).isEqualTo(table(copy));
             o.assertReadable(second.applications);
+        });
+    }
+
+    @Test
+    void aDownloadLeavesAMarginAboveTheFloorToNewRecords() {
+        OffloadWorld.simulate(1, o -> {
+            // The margin of a disk with this much in use is as large as the floor.
+            o.world.node(1).process().call(() -> Files.write(o.world.node(1).process().path(Node.DATA + "/ballast"), new byte[4 * (int) World.FLOOR_BYTES]));
+            o.world.node(1).data().leaveFree(World.FLOOR_BYTES * 7 / 4);
+            o.mirror.run(2_000);
+            o.mirror.setTopicConfig(TOPIC, ENABLE, "false");
+            o.mirror.run(5_000);
+            assertThat(o.views()).allMatch(view -> view.localStartOffset() > 0);
+
+            o.world.node(1).data().volume().capacity(Drive.CAPACITY_BYTES);
+            assertBecomesWhole(o);
+        });
+    }
+
+    @Test
+    void aNodeDoesNotStartWithoutTheBucketThatHasTheOnlyCopy() {
+        OffloadWorld.simulate(1, o -> {
+            Node node = o.world.node(1);
+            Map<String, String> settings = Map.copyOf(node.settings());
+            node.kill();
+            node.settings().keySet().removeIf(key -> key.startsWith("bucket.") || key.startsWith("remote."));
+            node.expectFailure(failure -> Causes.of(failure) instanceof ConfigFault);
+            node.start();
+            o.world.await(30_000, () -> !node.running(), () -> "The node is not refused");
+
+            node.settings().putAll(settings);
+            node.start();
+            o.mirror.await("the node", node::ready);
+            o.assertReadable(o.mirror.applications);
         });
     }
 }
