@@ -528,4 +528,13 @@ class UpkeepCommandsTest {
 
         assertThat(store.objects.keySet()).contains(late).containsAll(before);
     }
+
+    @Test
+    void aClusterIsQuietAfterFourOfItsIntervals() throws IOException {
+        history.run(5, true);
+        storeMs = 4 * StoredHistory.INTERVAL_MS - 1;
+        assertRefused("delete a.1 --yes --accept-loss");
+        storeMs++;
+        run(0, "delete a.1 --yes");
+    }
 }
