@@ -2,6 +2,7 @@ package io.kagami.log;
 
 import static io.kagami.log.TestBatches.batch;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.disk.FileDisk;
 import io.kagami.log.segment.FileNames;
@@ -22,7 +23,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class LogLoaderTest {
     private static final LogOptions OPTIONS = new LogOptions(1 << 20, Long.MAX_VALUE, 100, 1 << 12);
 
-    @TempDir Path root;
+    @TempDir
+    Path root;
 
     private Path home() {
         return root.resolve("t-0");
@@ -52,10 +54,12 @@ class LogLoaderTest {
         "4.checksum,            false, 4, 4, 0,  -1",
         "4.checksum 0.deleted,  false, 4, 3, 0,  -1"
     })
-    void aLogThatBeginsAt4HasLostASegmentUnlessRetentionMayHaveTakenIt(String files, boolean clean, long recoveryPoint, long startOffset, long unbrokenFrom, long missingFrom) {
+    void aLogThatBeginsAt4HasLostASegmentUnlessRetentionMayHaveTakenIt(
+            String files, boolean clean, long recoveryPoint, long startOffset, long unbrokenFrom, long missingFrom) {
         List<Path> listing = Stream.of(files.split(" ")).map(this::file).toList();
         LogLoader.Before before = new LogLoader.Before(clean, recoveryPoint, startOffset, unbrokenFrom, 0);
-        assertThat(LogLoader.missingFirstSegment(home(), listing, 4, before).orElse(-1)).isEqualTo(missingFrom);
+        assertThat(LogLoader.missingFirstSegment(home(), listing, 4, before).orElse(-1))
+                .isEqualTo(missingFrom);
     }
 
     /** Each batch has two records. */
@@ -76,7 +80,8 @@ class LogLoaderTest {
 
     private static List<Long> baseOffsets(LogView view) throws IOException {
         List<Long> found = new ArrayList<>();
-        new LogReader(view, LogReader.Check.ALL, 1).scan(0, view.endOffset(), batch -> found.add(BatchHeader.baseOffset(batch, 0)));
+        new LogReader(view, LogReader.Check.ALL, 1)
+                .scan(0, view.endOffset(), batch -> found.add(BatchHeader.baseOffset(batch, 0)));
         return found;
     }
 
@@ -112,7 +117,8 @@ class LogLoaderTest {
         stoppedCleanly();
         try (RepairedLog replica = new RepairedLog(root, OPTIONS)) {
             assertThat(replica.log().fault()).isEmpty();
-            assertThat(replica.view().sizeInBytes()).isEqualTo(3L * batch(0, 0, 2).remaining());
+            assertThat(replica.view().sizeInBytes())
+                    .isEqualTo(3L * batch(0, 0, 2).remaining());
             assertThat(baseOffsets(replica.view())).containsExactly(0L, 2L, 4L);
         }
     }

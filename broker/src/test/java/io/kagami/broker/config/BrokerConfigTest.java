@@ -203,8 +203,7 @@ class BrokerConfigTest {
     @Test
     void allThatIsWrongIsNamedAtOnce() {
         assertThatThrownBy(() -> parse("num.partition=1", "num.partitions=x", "retention.ms=8"))
-                .hasMessage(
-                        """
+                .hasMessage("""
                         test.properties:2: unknown key num.partition; did you mean num.partitions?
                         test.properties:3: num.partitions must be an integer between 1 and 100000, not "x"
                         test.properties:4: unknown key retention.ms; did you mean log.retention.ms?""");
@@ -278,7 +277,7 @@ class BrokerConfigTest {
         "log.retention.minutes=9223372036854775807,   log.retention.minutes=-1",
         "group.consumer.heartbeat.interval.ms=15001,  group.consumer.heartbeat.interval.ms=15000",
         "group.consumer.max.heartbeat.interval.ms=45000 group.consumer.heartbeat.interval.ms=45000, "
-            + "group.consumer.max.heartbeat.interval.ms=45000 group.consumer.heartbeat.interval.ms=44999"
+                + "group.consumer.max.heartbeat.interval.ms=45000 group.consumer.heartbeat.interval.ms=44999"
     })
     void aValueThatWouldLockOutClientsOrDeleteEverythingIsRefused(String refused, String accepted) {
         assertThatThrownBy(() -> parse(refused.split(" "))).isInstanceOf(ConfigFault.class);
@@ -287,6 +286,7 @@ class BrokerConfigTest {
 
     @Test
     void aDynamicValueFollowsTheRulesOfTheFile() {
-        assertThatThrownBy(() -> BrokerConfigReader.withDynamic(parse(), Map.of("max.connections", "-1"))).isInstanceOf(ConfigFault.class);
+        assertThatThrownBy(() -> BrokerConfigReader.withDynamic(parse(), Map.of("max.connections", "-1")))
+                .isInstanceOf(ConfigFault.class);
     }
 }

@@ -2,6 +2,7 @@ package io.kagami.broker.partition;
 
 import static io.kagami.broker.metadata.core.TestCluster.PARTITION;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.kagami.broker.metadata.core.BucketHead;
 import io.kagami.broker.metadata.core.BucketState;
 import io.kagami.broker.metadata.core.ChunkList;
@@ -22,8 +23,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ReplicaBackupTest {
     private static final long HOUR_MS = 3_600_000;
 
-    @TempDir Path directory;
-    @AutoClose private HostedReplica replica;
+    @TempDir
+    Path directory;
+
+    @AutoClose
+    private HostedReplica replica;
 
     private ReplicaBackup backupOf(String topic) {
         replica = new HostedReplica(topic, directory, HostedReplica.COMPACTED, null, 1);
@@ -47,8 +51,16 @@ class ReplicaBackupTest {
 
     /** The chunks end at offset 2, and the packs at 6. */
     @ParameterizedTest
-    @CsvSource({"p, 23, 99, nothing, 2", "p, 99, 23, nothing, 2", "p, 25, 25, nothing,", "'', 0, 0, nothing,", "p, 0, 0, full disk,", "p, 25, 25, renewal, 0"})
-    void tombstonesWaitForTheirChunkUnlessTheBackupHasFailedForADay(String prefix, long begunHoursAgo, long completeHoursAgo, String event, Long heldFrom) {
+    @CsvSource({
+        "p, 23, 99, nothing, 2",
+        "p, 99, 23, nothing, 2",
+        "p, 25, 25, nothing,",
+        "'', 0, 0, nothing,",
+        "p, 0, 0, full disk,",
+        "p, 25, 25, renewal, 0"
+    })
+    void tombstonesWaitForTheirChunkUnlessTheBackupHasFailedForADay(
+            String prefix, long begunHoursAgo, long completeHoursAgo, String event, Long heldFrom) {
         ReplicaBackup backup = backupOf("t");
         if (event.equals("renewal")) {
             backup.holdTombstones(HOUR_MS);
@@ -59,11 +71,14 @@ class ReplicaBackupTest {
         ObjectRef object = new ObjectRef(new ObjectKey("p", 1, 1), 0, 1);
         ChunkList chunks = new ChunkList(List.of(), List.of(new ChunkRef(object, 0, 2, 1)));
         BucketState bucket = new BucketState(
-            new BucketState.Target("file:/b", prefix, nowMs - begunHoursAgo * HOUR_MS, List.of()),
-            new BucketState.Progress(1, 1, BucketState.Outcome.FAILED, 0, List.of(), 1, nowMs - completeHoursAgo * HOUR_MS),
-            0,
-            Map.of(PARTITION, new BucketHead(1, 1, 0, 6, chunks, Optional.of(object), 0, BucketHead.Facts.NONE)),
-            List.of(), Optional.empty(), false);
+                new BucketState.Target("file:/b", prefix, nowMs - begunHoursAgo * HOUR_MS, List.of()),
+                new BucketState.Progress(
+                        1, 1, BucketState.Outcome.FAILED, 0, List.of(), 1, nowMs - completeHoursAgo * HOUR_MS),
+                0,
+                Map.of(PARTITION, new BucketHead(1, 1, 0, 6, chunks, Optional.of(object), 0, BucketHead.Facts.NONE)),
+                List.of(),
+                Optional.empty(),
+                false);
 
         assertThat(backup.heldTombstones(bucket)).isEqualTo(heldFrom == null ? RemovalHolds.NONE : heldFrom);
     }

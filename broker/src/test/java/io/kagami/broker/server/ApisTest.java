@@ -3,6 +3,7 @@ package io.kagami.broker.server;
 import static io.kagami.broker.Fakes.fake;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.kagami.broker.network.api.Handler;
 import io.kagami.protocol.ApiTable;
 import java.util.HashMap;
@@ -21,6 +22,7 @@ class ApisTest {
 
         assertThat(Apis.of(List.of(all))).isNotNull();
         assertThat(List.of(List.of(one), List.of(all, one), List.of(all, Map.of(Short.MAX_VALUE, handler))))
-            .allSatisfy(families -> assertThatThrownBy(() -> Apis.of(families)).isInstanceOf(IllegalStateException.class));
+                .allSatisfy(families ->
+                        assertThatThrownBy(() -> Apis.of(families)).isInstanceOf(IllegalStateException.class));
     }
 }

@@ -2,6 +2,7 @@ package io.kagami.broker.tools;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.BrokerConfigReader;
 import io.kagami.broker.partition.HostedReplica;
@@ -24,38 +25,67 @@ import org.junit.platform.commons.support.ReflectionSupport;
 
 /** The command exits its process and measures the real disk, so this calls its steps. */
 class FreeSpaceCommandTest {
-    @TempDir Path directory;
+    @TempDir
+    Path directory;
 
     private static Object parse(String options) throws NoSuchMethodException {
         Object args = ("--config server.properties " + options).split(" ");
-        return ReflectionSupport.invokeMethod(FreeSpaceCommand.class.getDeclaredMethod("parse", String[].class), null, args);
+        return ReflectionSupport.invokeMethod(
+                FreeSpaceCommand.class.getDeclaredMethod("parse", String[].class), null, args);
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"--yes", "--topic __consumer_offsets", "--topic __mirror_ledger --yes", "--topic __mirror_kept_1 --yes"})
+    @ValueSource(
+            strings = {
+                "--yes",
+                "--topic __consumer_offsets",
+                "--topic __mirror_ledger --yes",
+                "--topic __mirror_kept_1 --yes"
+            })
     void onlyANamedTopicOfAnApplicationLosesRecords(String options) {
         assertThatThrownBy(() -> parse(options)).isInstanceOf(IllegalArgumentException.class);
     }
 
     /** @param missingBytes 0 for the real disk, which is not full */
     @ParameterizedTest
-    @CsvSource({"--topic t --yes, 1, 2", "--topic t --yes, 9999, 6", "--topic t --yes, 0, 0", "--topic t, 9999, 0", "--topic u --yes, 9999, 0", "'', 9999, 0"})
-    void recordsGoOnlyWithConsentAndAsFarAsSpaceIsMissing(String options, long missingBytes, long startOffset) throws ReflectiveOperationException {
+    @CsvSource({
+        "--topic t --yes, 1, 2",
+        "--topic t --yes, 9999, 6",
+        "--topic t --yes, 0, 0",
+        "--topic t, 9999, 0",
+        "--topic u --yes, 9999, 0",
+        "'', 9999, 0"
+    })
+    void recordsGoOnlyWithConsentAndAsFarAsSpaceIsMissing(String options, long missingBytes, long startOffset)
+            throws ReflectiveOperationException {
         new HostedReplica(directory, HostedReplica.PLAIN, null, 1).close();
         Object arguments = parse(options);
-        Constructor<FreeSpaceCommand> constructor = FreeSpaceCommand.class.getDeclaredConstructor(arguments.getClass(), PrintStream.class);
+        Constructor<FreeSpaceCommand> constructor =
+                FreeSpaceCommand.class.getDeclaredConstructor(arguments.getClass(), PrintStream.class);
         constructor.setAccessible(true);
-        FreeSpaceCommand command = constructor.newInstance(arguments, new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8));
+        FreeSpaceCommand command = constructor.newInstance(
+                arguments, new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8));
 
         if (missingBytes > 0) {
-            ReflectionSupport.invokeMethod(FreeSpaceCommand.class.getDeclaredMethod("free", Path.class, long.class), command, directory, missingBytes);
+            ReflectionSupport.invokeMethod(
+                    FreeSpaceCommand.class.getDeclaredMethod("free", Path.class, long.class),
+                    command,
+                    directory,
+                    missingBytes);
         } else {
-            ReflectionSupport.invokeMethod(FreeSpaceCommand.class.getDeclaredMethod("free", BrokerConfig.class), command,
-                BrokerConfigReader.parse(List.of("log.dirs=" + directory, "metadata.log.dir=" + directory.resolve("metadata")), "server.properties"));
+            ReflectionSupport.invokeMethod(
+                    FreeSpaceCommand.class.getDeclaredMethod("free", BrokerConfig.class),
+                    command,
+                    BrokerConfigReader.parse(
+                            List.of("log.dirs=" + directory, "metadata.log.dir=" + directory.resolve("metadata")),
+                            "server.properties"));
         }
 
-        try (LogDirectory logs = FileLogDirectory.open(directory, name -> HostedReplica.PLAIN, InstantSource.system())) {
-            assertThat(logs.get(new LogName("t", 0)).orElseThrow().view()).returns(startOffset, LogView::startOffset).returns(6L, LogView::endOffset);
+        try (LogDirectory logs =
+                FileLogDirectory.open(directory, name -> HostedReplica.PLAIN, InstantSource.system())) {
+            assertThat(logs.get(new LogName("t", 0)).orElseThrow().view())
+                    .returns(startOffset, LogView::startOffset)
+                    .returns(6L, LogView::endOffset);
         }
     }
 }

@@ -35,7 +35,8 @@ final class UpgradedNodes implements AutoCloseable {
         List<String> archives = List.of(fixtures.split(" "));
         if (archives.size() == 1) {
             nodes = List.of(FormatFixtures.emptyNode(name));
-            nodes.getFirst().configure("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
+            nodes.getFirst()
+                    .configure("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
             nodes.getFirst().configure("super.users", "User:ANONYMOUS");
             closing = nodes.getFirst()::close;
         } else {
@@ -71,7 +72,8 @@ final class UpgradedNodes implements AutoCloseable {
         Awaitility.await()
                 .atMost(KagamiCluster.SOON)
                 .pollInterval(Duration.ofMillis(1))
-                .until(() -> nodes.stream().anyMatch(node -> Files.notExists(node.data().resolve(OffsetTable.CLEAN_MARK))));
+                .until(() -> nodes.stream()
+                        .anyMatch(node -> Files.notExists(node.data().resolve(OffsetTable.CLEAN_MARK))));
         kill();
     }
 
@@ -91,7 +93,12 @@ final class UpgradedNodes implements AutoCloseable {
                 Operator operator = new Operator(node)) {
             for (String topic : Fill.get(admin.listTopics().names())) {
                 ConfigResource configs = new ConfigResource(ConfigResource.Type.TOPIC, topic);
-                content.put("configs of " + topic, Set.copyOf(Fill.get(admin.describeConfigs(List.of(configs)).all()).get(configs).entries()));
+                content.put(
+                        "configs of " + topic,
+                        Set.copyOf(
+                                Fill.get(admin.describeConfigs(List.of(configs)).all())
+                                        .get(configs)
+                                        .entries()));
                 content.put("committed in " + topic, Reading.values(node, topic, "read_committed"));
                 content.put("records of " + topic, Reading.values(node, topic, "read_uncommitted"));
                 content.put("receipts of " + topic, operator.receipts(topic));
@@ -102,9 +109,14 @@ final class UpgradedNodes implements AutoCloseable {
                         Fill.get(admin.listConsumerGroupOffsets(group.groupId()).partitionsToOffsetAndMetadata()));
             }
             content.put("users", Fill.get(admin.describeUserScramCredentials().all()));
-            content.put("quotas", Fill.get(admin.describeClientQuotas(ClientQuotaFilter.all()).entities()));
+            content.put(
+                    "quotas",
+                    Fill.get(admin.describeClientQuotas(ClientQuotaFilter.all()).entities()));
             if (nodes.size() == 1) {
-                content.put("ACLs", Set.copyOf(Fill.get(admin.describeAcls(AclBindingFilter.ANY).values())));
+                content.put(
+                        "ACLs",
+                        Set.copyOf(Fill.get(
+                                admin.describeAcls(AclBindingFilter.ANY).values())));
             }
         }
         content.values().removeAll(List.of(List.of(), Set.of(), Map.of()));

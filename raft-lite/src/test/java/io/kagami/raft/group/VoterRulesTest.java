@@ -2,6 +2,7 @@ package io.kagami.raft.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.kagami.raft.Node;
 import io.kagami.raft.ProposalFailed;
 import io.kagami.raft.Quorum;
@@ -29,7 +30,8 @@ class VoterRulesTest {
     }
 
     private static Membership voters(int count) {
-        return Membership.founders(IntStream.rangeClosed(1, count).mapToObj(VoterRulesTest::node).toList());
+        return Membership.founders(
+                IntStream.rangeClosed(1, count).mapToObj(VoterRulesTest::node).toList());
     }
 
     private static void assertOutcome(boolean allowed, int id, Supplier<Node> change) {
@@ -47,18 +49,34 @@ class VoterRulesTest {
 
     @ParameterizedTest
     @CsvSource({
-        "1, 1, 1, false", "2, 1, 2, true", "2, 1, 1, false", "3, 3, 2, true", "3, 2, 3, true", "3, 2, 2, false",
-        "4, 3, 2, true", "4, 2, 2, false", "5, 3, 5, true", "5, 3, 3, false", "3, 3, 4, false"
+        "1, 1, 1, false",
+        "2, 1, 2, true",
+        "2, 1, 1, false",
+        "3, 3, 2, true",
+        "3, 2, 3, true",
+        "3, 2, 2, false",
+        "4, 3, 2, true",
+        "4, 2, 2, false",
+        "5, 3, 5, true",
+        "5, 3, 3, false",
+        "3, 3, 4, false"
     })
     void aRemovalMustLeaveALiveMajority(int voters, int live, int removed, boolean allowed) {
         IntStream.rangeClosed(2, live).forEach(id -> links.heard(node(id)));
-        assertOutcome(allowed, removed, () -> VoterRules.toRemove(removed, ANY, voters(voters), links).node());
+        assertOutcome(
+                allowed,
+                removed,
+                () -> VoterRules.toRemove(removed, ANY, voters(voters), links).node());
     }
 
     @ParameterizedTest
     @CsvSource({"2, true", "9, false"})
     void aRemovalMustNameTheVotersOwnDirectory(long directory, boolean allowed) {
-        assertOutcome(allowed, 2, () -> VoterRules.toRemove(2, new UUID(1, directory), voters(2), links).node());
+        assertOutcome(
+                allowed,
+                2,
+                () -> VoterRules.toRemove(2, new UUID(1, directory), voters(2), links)
+                        .node());
     }
 
     @ParameterizedTest
@@ -79,7 +97,10 @@ class VoterRulesTest {
         nowMs = silentMs;
         UUID directory = problem.startsWith("named") ? node(2).directoryId() : ANY;
         Node leader = problem.equals("no listener") ? node(1).withAddress("") : node(1);
-        assertOutcome(allowed, 2, () -> VoterRules.toAdd(2, directory, leader, voters(problem.equals("voter") ? 2 : 1), feed, links));
+        assertOutcome(
+                allowed,
+                2,
+                () -> VoterRules.toAdd(2, directory, leader, voters(problem.equals("voter") ? 2 : 1), feed, links));
     }
 
     @Test

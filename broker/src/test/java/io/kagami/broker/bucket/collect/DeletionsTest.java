@@ -2,6 +2,7 @@ package io.kagami.broker.bucket.collect;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.bucket.store.MemoryStore;
 import io.kagami.broker.metadata.core.ObjectKey;
@@ -34,7 +35,10 @@ class DeletionsTest {
         LongStream.range(0, 2_001).forEach(nonce -> put(new ObjectKey("p", 4, nonce).path()));
         ObjectKey needed = new ObjectKey("p", 3, 1);
         List<String> others = List.of(
-            put(needed.path()), put(new ObjectKey("p", 5, 0).path()), put(new ObjectKey("pp", 1, 0).path()), put(new ObjectKey("p", 1, 0).path() + ".txt"));
+                put(needed.path()),
+                put(new ObjectKey("p", 5, 0).path()),
+                put(new ObjectKey("pp", 1, 0).path()),
+                put(new ObjectKey("p", 1, 0).path() + ".txt"));
 
         deletions.deleteData("p", 5, key -> !key.equals(needed));
 

@@ -1,6 +1,7 @@
 package io.kagami.broker.bucket.round;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.kagami.broker.bucket.format.PointKey;
 import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.bucket.store.MemoryStore;
@@ -25,23 +26,32 @@ class OwnershipTest {
         "10:7 15:7 20:7, 16, BACKUP_QUORUM_RECOVERED",
         "9:7,           0,  BACKUP_EMPTIED"
     })
-    void aPrefixIsGivenUpAfterAnUnclaimedPointOrTheLossOfTheLastOne(String points, long recoveryIndex, StatusCode lost) throws BucketException {
+    void aPrefixIsGivenUpAfterAnUnclaimedPointOrTheLossOfTheLastOne(String points, long recoveryIndex, StatusCode lost)
+            throws BucketException {
         MemoryStore store = new MemoryStore();
         for (String point : points.split(" ", -1)) {
             String[] parts = point.split(":", -1);
             store.put(new PointKey("p", Long.parseLong(parts[0]), 1, Long.parseLong(parts[1]), true).path(), List.of());
         }
         BucketState bucket = new BucketState(
-            new BucketState.Target("file:/b", "p", 1, List.of()),
-            new BucketState.Progress(20, 1, BucketState.Outcome.RUNNING, 0, List.of(), 10, 1),
-            0, Map.of(), claims(), Optional.empty(), false);
+                new BucketState.Target("file:/b", "p", 1, List.of()),
+                new BucketState.Progress(20, 1, BucketState.Outcome.RUNNING, 0, List.of(), 10, 1),
+                0,
+                Map.of(),
+                claims(),
+                Optional.empty(),
+                false);
 
         Optional<Notice> reason = Ownership.of(store, bucket, recoveryIndex).lost();
-        assertThat(lost == null ? reason.isEmpty() : reason.orElseThrow().is(lost)).as("%s", reason).isTrue();
+        assertThat(lost == null ? reason.isEmpty() : reason.orElseThrow().is(lost))
+                .as("%s", reason)
+                .isTrue();
     }
 
     /** So many that the earlier ones are forgotten. */
     private static List<BucketState.Claim> claims() {
-        return LongStream.rangeClosed(1, 64).mapToObj(i -> new BucketState.Claim(10 * i, 7)).toList();
+        return LongStream.rangeClosed(1, 64)
+                .mapToObj(i -> new BucketState.Claim(10 * i, 7))
+                .toList();
     }
 }

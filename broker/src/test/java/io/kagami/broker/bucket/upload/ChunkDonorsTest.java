@@ -2,6 +2,7 @@ package io.kagami.broker.bucket.upload;
 
 import static io.kagami.broker.Fakes.fake;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.kagami.broker.bucket.collect.StoredHistory;
 import io.kagami.broker.bucket.format.BucketReader;
 import io.kagami.broker.bucket.format.HeadDonor;
@@ -38,8 +39,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ChunkDonorsTest {
     private static final LogOptions OPTIONS = new LogOptions(1 << 20, Long.MAX_VALUE, 100, 1 << 12);
 
-    @TempDir Path root;
-    @AutoClose private LogDirectory directory;
+    @TempDir
+    Path root;
+
+    @AutoClose
+    private LogDirectory directory;
 
     private final MemoryStore store = new MemoryStore();
     private final StoredHistory history = new StoredHistory(store, "p");
@@ -53,7 +57,11 @@ class ChunkDonorsTest {
             ByteBuffer batches = ByteBuffer.allocate(1024);
             for (long offset = from; offset < 4; offset++) {
                 if (offset != 2 || !content.equals("gap")) {
-                    batches.put(MemoryRecords.withRecords(offset, Compression.NONE, new SimpleRecord(content.equals("other") ? 2 : 1, new byte[20])).buffer());
+                    batches.put(MemoryRecords.withRecords(
+                                    offset,
+                                    Compression.NONE,
+                                    new SimpleRecord(content.equals("other") ? 2 : 1, new byte[20]))
+                            .buffer());
                 }
             }
             return new Chunk(0, batches.flip(), 4, 4, new Removals(removedEnd, 0));
@@ -82,12 +90,16 @@ class ChunkDonorsTest {
 
     private String find(Donor copy, BucketHead head, long from, long to, int bytesMax) throws IOException {
         HeadDonor own = new HeadDonor(new Points(store), "p", new BucketReader(store), log.id(), head);
-        BucketReader.Loss loss = new BucketReader.Loss(0, head.endOffset(), new BucketException(BucketException.Kind.MISSING, lostKey, "no such object"));
-        ChunkDonors.Found found = new ChunkDonors(log, own, loss, List.of(copy)).find(head.chunks().recent().getFirst(), from, to, bytesMax);
+        BucketReader.Loss loss = new BucketReader.Loss(
+                0, head.endOffset(), new BucketException(BucketException.Kind.MISSING, lostKey, "no such object"));
+        ChunkDonors.Found found = new ChunkDonors(log, own, loss, List.of(copy))
+                .find(head.chunks().recent().getFirst(), from, to, bytesMax);
         if (found.missing) {
             return found.obstacle.isPresent() ? "later" : "missing";
         }
-        return found.batches.stream().map(batch -> BatchHeader.baseOffset(batch, 0) + " ").collect(Collectors.joining()) + "below " + found.endOffset;
+        return found.batches.stream()
+                        .map(batch -> BatchHeader.baseOffset(batch, 0) + " ")
+                        .collect(Collectors.joining()) + "below " + found.endOffset;
     }
 
     @ParameterizedTest
@@ -102,21 +114,27 @@ class ChunkDonorsTest {
         "replica,  gap,   true,  0, later",
         "replica,  gap,   false, 1, later"
     })
-    void onlyAReplicaNeedsNoProofAndNoCompactedCopyDonatesAPart(String kind, String content, boolean compacted, long removedEnd, String expected) throws IOException {
+    void onlyAReplicaNeedsNoProofAndNoCompactedCopyDonatesAPart(
+            String kind, String content, boolean compacted, long removedEnd, String expected) throws IOException {
         log.compacted = compacted;
-        assertThat(find(new Copy(kind, content, removedEnd), history.head, 0, 4, 1024)).isEqualTo(expected);
+        assertThat(find(new Copy(kind, content, removedEnd), history.head, 0, 4, 1024))
+                .isEqualTo(expected);
     }
 
     @ParameterizedTest
     @CsvSource({"same, 1024, 1 2 below 3", "other, 1024, 1 2 below 3", "other, 1, 1 below 2"})
     void aPartOfAChunkHasOnlyItsOwnBatches(String content, int bytesMax, String expected) throws IOException {
-        assertThat(find(new Copy("replica", content, 0), history.head, 1, 3, bytesMax)).isEqualTo(expected);
+        assertThat(find(new Copy("replica", content, 0), history.head, 1, 3, bytesMax))
+                .isEqualTo(expected);
     }
 
     @ParameterizedTest
     @CsvSource({"4, 2, other, missing", "3, 1, other, missing", "3, 2, other, 0 1 2 below 3", "3, 2, gap, missing"})
-    void aSourceMayDifferFromTheChunkOnlyAfterATruncationWithinIt(long endOffset, long generation, String content, String expected) throws IOException {
-        BucketHead head = new BucketHead(1, generation, 0, endOffset, history.head.chunks(), Optional.empty(), 0, BucketHead.Facts.NONE);
-        assertThat(find(new Copy("source", content, 0), head, 0, endOffset, 1024)).isEqualTo(expected);
+    void aSourceMayDifferFromTheChunkOnlyAfterATruncationWithinIt(
+            long endOffset, long generation, String content, String expected) throws IOException {
+        BucketHead head = new BucketHead(
+                1, generation, 0, endOffset, history.head.chunks(), Optional.empty(), 0, BucketHead.Facts.NONE);
+        assertThat(find(new Copy("source", content, 0), head, 0, endOffset, 1024))
+                .isEqualTo(expected);
     }
 }

@@ -1,6 +1,7 @@
 package io.kagami.broker.bucket.upload;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.kagami.broker.bucket.collect.StoredHistory;
 import io.kagami.broker.bucket.format.BucketReader;
 import io.kagami.broker.bucket.format.Points;
@@ -22,7 +23,15 @@ class LostPageTest {
     private final StoredHistory history = new StoredHistory(store, "p");
 
     private BucketHead head(long generation, long removedEnd) {
-        return new BucketHead(1, generation, 0, 6, history.head.chunks(), Optional.empty(), 0, new BucketHead.Facts(-1, 0, removedEnd));
+        return new BucketHead(
+                1,
+                generation,
+                0,
+                6,
+                history.head.chunks(),
+                Optional.empty(),
+                0,
+                new BucketHead.Facts(-1, 0, removedEnd));
     }
 
     @ParameterizedTest
@@ -36,7 +45,9 @@ class LostPageTest {
         "0, 5, 9, 0, false, false",
         "0, 0, 9, 0, false, true"
     })
-    void aPointStandsInOnlyIfNoTruncationOrCompactionLiesBetweenThem(long pageRound, long pointGeneration, long generation, long removedEnd, boolean pointDamaged, boolean found) throws BucketException {
+    void aPointStandsInOnlyIfNoTruncationOrCompactionLiesBetweenThem(
+            long pageRound, long pointGeneration, long generation, long removedEnd, boolean pointDamaged, boolean found)
+            throws BucketException {
         String chunk = history.chunk(0, 6);
         history.head = head(pointGeneration, removedEnd);
         String point = history.point(true).path();
@@ -46,9 +57,15 @@ class LostPageTest {
         ObjectKey key = new ObjectKey("p", pageRound, 1);
         ChunkList.Page page = new ChunkList.Page(List.of(key), 0, 4, 1, 1, ChunkRef.NO_ABORTS, OffsetRanges.NONE);
 
-        assertThat(new LostPage(new Points(store), new BucketReader(store), StoredHistory.PARTITION, head(generation, 0), page).chunkAt(1))
-            .returns(found ? chunk : key.path(), each -> each.object().key().path())
-            .returns(0L, ChunkRef::startOffset)
-            .returns(4L, ChunkRef::endOffset);
+        assertThat(new LostPage(
+                                new Points(store),
+                                new BucketReader(store),
+                                StoredHistory.PARTITION,
+                                head(generation, 0),
+                                page)
+                        .chunkAt(1))
+                .returns(found ? chunk : key.path(), each -> each.object().key().path())
+                .returns(0L, ChunkRef::startOffset)
+                .returns(4L, ChunkRef::endOffset);
     }
 }

@@ -3,6 +3,7 @@ package io.kagami.broker.bucket.upload;
 import static io.kagami.broker.metadata.core.TestCluster.PARTITION;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.kagami.broker.bucket.collect.StoredHistory;
 import io.kagami.broker.bucket.format.BucketReader;
 import io.kagami.broker.bucket.format.ExtentBuffers;
@@ -23,9 +24,9 @@ import io.kagami.log.LogDirectory;
 import io.kagami.log.LogIntegrity;
 import io.kagami.log.LogName;
 import io.kagami.log.LogOptions;
+import io.kagami.log.StorageFault;
 import io.kagami.log.clean.Pace;
 import io.kagami.log.repair.Donor;
-import io.kagami.log.StorageFault;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -44,8 +45,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 class RangeReadTest {
     private static final LogOptions OPTIONS = new LogOptions(1 << 20, Long.MAX_VALUE, 100, 1 << 12);
 
-    @TempDir Path root;
-    @AutoClose private LogDirectory directory;
+    @TempDir
+    Path root;
+
+    @AutoClose
+    private LogDirectory directory;
 
     private TestLog log;
     private ChunkRef chunk;
@@ -66,7 +70,8 @@ class RangeReadTest {
         log = new TestLog(PARTITION, directory.create(new LogName("t", 0), new UUID(1, 2), OPTIONS));
         log.append(5, "x");
         log.log.force();
-        chunk = StoredHistory.storeChunk(from(0).all(10).addTo(new ObjectBuilder(), Optional.empty()), store, new ObjectKey("p", 1, 1));
+        chunk = StoredHistory.storeChunk(
+                from(0).all(10).addTo(new ObjectBuilder(), Optional.empty()), store, new ObjectKey("p", 1, 1));
     }
 
     private RangeRead from(long offset) {
@@ -118,20 +123,31 @@ class RangeReadTest {
         "false, 0, UNAVAILABLE, BucketException",
         "true,  0, ,            LogChanged"
     })
-    void whatTheLogHasLostComesFromTheCopyUnlessThatLacksTombstones(boolean optional, long removedEnd, BucketException.Kind fault, String expected) throws Exception {
+    void whatTheLogHasLostComesFromTheCopyUnlessThatLacksTombstones(
+            boolean optional, long removedEnd, BucketException.Kind fault, String expected) throws Exception {
         log.corrupt(root, 4);
         log.giveUpDamage();
         failure = fault;
-        BucketHead head = new BucketHead(1, 1, 0, 10, new ChunkList(List.of(), List.of(chunk)), Optional.empty(), 0, new BucketHead.Facts(-1, 0, removedEnd));
-        ChunkRun run = new LogCopy(head, head).next(0, 10, 10, true).orElseThrow().run();
+        BucketHead head = new BucketHead(
+                1,
+                1,
+                0,
+                10,
+                new ChunkList(List.of(), List.of(chunk)),
+                Optional.empty(),
+                0,
+                new BucketHead.Facts(-1, 0, removedEnd));
+        ChunkRun run =
+                new LogCopy(head, head).next(0, 10, 10, true).orElseThrow().run();
         LogCopy.Order order = new LogCopy.Order(run, 0, 10, false, optional);
 
         if (List.of("whole", "lost").contains(expected)) {
             assertThat(from(0).chunk(order, head, new BucketReader(store)).contents())
-                .returns(10L, Contents::endOffset)
-                .returns(expected.equals("lost") ? OffsetRanges.of(4, 6) : OffsetRanges.NONE, Contents::lost);
+                    .returns(10L, Contents::endOffset)
+                    .returns(expected.equals("lost") ? OffsetRanges.of(4, 6) : OffsetRanges.NONE, Contents::lost);
         } else {
-            assertThatThrownBy(() -> from(0).chunk(order, head, new BucketReader(store))).isInstanceOf(optional ? LogChanged.class : BucketException.class);
+            assertThatThrownBy(() -> from(0).chunk(order, head, new BucketReader(store)))
+                    .isInstanceOf(optional ? LogChanged.class : BucketException.class);
         }
     }
 }

@@ -63,19 +63,22 @@ public final class TestCluster {
 
     /** For code that also proposes records, which go to the function instead of the state. */
     public Cluster asNode(int id, Function<ClusterRecord, CompletionStage<ClusterImage>> proposals) {
-        return (Cluster) Proxy.newProxyInstance(Cluster.class.getClassLoader(), new Class<?>[] {Cluster.class},
-            (self, method, arguments) -> switch (method.getName()) {
-                case "image" -> state;
-                case "nodeId" -> id;
-                case "propose" -> proposals.apply((ClusterRecord) arguments[0]);
-                default -> throw new UnsupportedOperationException(method.getName());
-            });
+        return (Cluster) Proxy.newProxyInstance(
+                Cluster.class.getClassLoader(),
+                new Class<?>[] {Cluster.class},
+                (self, method, arguments) -> switch (method.getName()) {
+                    case "image" -> state;
+                    case "nodeId" -> id;
+                    case "propose" -> proposals.apply((ClusterRecord) arguments[0]);
+                    default -> throw new UnsupportedOperationException(method.getName());
+                });
     }
 
     /** A broker of the release that lies this many releases back. */
     public static Registration olderNode(int id, int releases) {
         Registration node = node(id, id, null);
-        return new Registration(id, node.directoryId(), true, node.endpoints(), null, 1, false, Registration.VERSION - releases);
+        return new Registration(
+                id, node.directoryId(), true, node.endpoints(), null, 1, false, Registration.VERSION - releases);
     }
 
     public PartitionImage partition() {

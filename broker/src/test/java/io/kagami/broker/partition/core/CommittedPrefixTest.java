@@ -1,6 +1,7 @@
 package io.kagami.broker.partition.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -18,8 +19,17 @@ class CommittedPrefixTest {
 
     /** The stored watermarks are 8 and 5. */
     @ParameterizedTest
-    @CsvSource({"0, 10, 10, 8, 5", "0, 10, 4, 8, 4", "0, 8, 8, 8, 8", "0, 7, 6, 7, 6", "6, 10, 10, 8, 6", "9, 10, 10, 9, 9"})
-    void storedWatermarksAreLimitedToTheLog(long startOffset, long endOffset, long logLastStable, long high, long lastStable) {
-        assertThat(new Watermarks(8, 5).within(startOffset, endOffset, logLastStable)).isEqualTo(new Watermarks(high, lastStable));
+    @CsvSource({
+        "0, 10, 10, 8, 5",
+        "0, 10, 4, 8, 4",
+        "0, 8, 8, 8, 8",
+        "0, 7, 6, 7, 6",
+        "6, 10, 10, 8, 6",
+        "9, 10, 10, 9, 9"
+    })
+    void storedWatermarksAreLimitedToTheLog(
+            long startOffset, long endOffset, long logLastStable, long high, long lastStable) {
+        assertThat(new Watermarks(8, 5).within(startOffset, endOffset, logLastStable))
+                .isEqualTo(new Watermarks(high, lastStable));
     }
 }

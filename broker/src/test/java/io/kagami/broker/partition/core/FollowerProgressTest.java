@@ -1,6 +1,7 @@
 package io.kagami.broker.partition.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,7 +21,8 @@ class FollowerProgressTest {
 
     @ParameterizedTest
     @CsvSource({"7, 9, 0", "7, 10, 100", "7, 19, 100", "7, 20, 200", "8, 20, 200", "6, 20, 0"})
-    void aFollowerIsCaughtUpWithTheLastEndThatItsCurrentProcessHasReached(long brokerEpoch, long offset, long caughtUpMs) {
+    void aFollowerIsCaughtUpWithTheLastEndThatItsCurrentProcessHasReached(
+            long brokerEpoch, long offset, long caughtUpMs) {
         fetch(7, 5, 10, 100);
         fetch(brokerEpoch, offset, 20, 200);
         assertCaughtUpAt(caughtUpMs);

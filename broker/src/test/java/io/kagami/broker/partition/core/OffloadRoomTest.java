@@ -1,6 +1,7 @@
 package io.kagami.broker.partition.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -13,8 +14,18 @@ class OffloadRoomTest {
 
     /** Two logs share a margin of 100 bytes. */
     @ParameterizedTest
-    @CsvSource({"900, 800, 100, false", "900, 800, 99, true", "900, 40, 80, false", "900, 41, 80, true", "900, 1, 50, false", "900, 1, 49, true", "49, 1, 49, false"})
-    void aMirrorWaitsForTheUploadIfItsLogOrAllOfThemHaveTakenTooMuch(long localBytes, long logBytes, long roomBytes, boolean waits) {
-        assertThat(new OffloadRoom(100, 2, localBytes).delays(logBytes, roomBytes)).isEqualTo(waits);
+    @CsvSource({
+        "900, 800, 100, false",
+        "900, 800, 99, true",
+        "900, 40, 80, false",
+        "900, 41, 80, true",
+        "900, 1, 50, false",
+        "900, 1, 49, true",
+        "49, 1, 49, false"
+    })
+    void aMirrorWaitsForTheUploadIfItsLogOrAllOfThemHaveTakenTooMuch(
+            long localBytes, long logBytes, long roomBytes, boolean waits) {
+        assertThat(new OffloadRoom(100, 2, localBytes).delays(logBytes, roomBytes))
+                .isEqualTo(waits);
     }
 }

@@ -1,6 +1,7 @@
 package io.kagami.broker.storage.disk;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.ClusterRecord;
 import io.kagami.broker.partition.HostedReplica;
@@ -19,8 +20,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Node 2 has stopped fetching, because its disk is exhausted. */
 class IsrShrinksTest {
-    @TempDir Path directory;
-    @AutoClose private HostedReplica replica;
+    @TempDir
+    Path directory;
+
+    @AutoClose
+    private HostedReplica replica;
 
     private final List<ClusterRecord> proposed = new ArrayList<>();
     private final CompletableFuture<ClusterImage> outcome = new CompletableFuture<>();
@@ -44,7 +48,8 @@ class IsrShrinksTest {
         "t,                  1, 4, true,  2",
         "__consumer_offsets, 1, 4, false, 2"
     })
-    void onlyAnOnlineLeaderOfAnOrdinaryTopicDropsAFollowerThatLacksRecordsAndIsNotNeeded(String topic, int minIsr, long followerEnd, boolean offline, int inSync) {
+    void onlyAnOnlineLeaderOfAnOrdinaryTopicDropsAFollowerThatLacksRecordsAndIsNotNeeded(
+            String topic, int minIsr, long followerEnd, boolean offline, int inSync) {
         IsrShrinks shrinks = leading(topic, minIsr, followerEnd);
         if (offline) {
             replica.failDisk();

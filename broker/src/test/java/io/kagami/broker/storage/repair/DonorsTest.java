@@ -8,6 +8,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
+
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.core.MirrorRecord;
 import io.kagami.broker.metadata.core.ReplicationChange;
@@ -48,8 +49,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Node 1 repairs offset 2. Node 2 has the offsets below 8, and knows that those below 6 are committed. */
 class DonorsTest {
-    @TempDir Path directory;
-    @AutoClose private HostedReplica replica;
+    @TempDir
+    Path directory;
+
+    @AutoClose
+    private HostedReplica replica;
 
     private final List<String> calls = new ArrayList<>();
     private final Deque<Errors> peerErrors = new ArrayDeque<>();
@@ -69,7 +73,9 @@ class DonorsTest {
 
         private CompletionStage<Chunk> answer(String call) {
             calls.add(call);
-            return peerErrors.isEmpty() ? completedFuture(chunk(peerStart, 8)) : failedFuture(new Refused(peerErrors.poll().code(), call));
+            return peerErrors.isEmpty()
+                    ? completedFuture(chunk(peerStart, 8))
+                    : failedFuture(new Refused(peerErrors.poll().code(), call));
         }
     }
 
@@ -81,13 +87,20 @@ class DonorsTest {
         NodeCalls node2 = new NodeCalls(fake(Cluster.class, Map.of("nodeId", 2)), null);
         node2.serve(RepairCalls.class, key -> new Peer());
         return new Donors(
-            fake(Cluster.class, Map.of("nodeId", 1, "image", replica.cluster.state())), node2, null, id -> stored, Optional.of(fake(BackupCopy.class, Map.of())));
+                fake(Cluster.class, Map.of("nodeId", 1, "image", replica.cluster.state())),
+                node2,
+                null,
+                id -> stored,
+                Optional.of(fake(BackupCopy.class, Map.of())));
     }
 
     private List<Donor> copiesAs(String role) {
-        replica = role.startsWith("leader") ? new HostedReplica(directory, PLAIN, null, 1, 2) : new HostedReplica(directory, PLAIN, null, 2, 1);
+        replica = role.startsWith("leader")
+                ? new HostedReplica(directory, PLAIN, null, 1, 2)
+                : new HostedReplica(directory, PLAIN, null, 2, 1);
         if (role.equals("lagging")) {
-            replica.apply(replica.cluster.byLeader(new IsrChange(PARTITION, replica.cluster.partition().partitionEpoch(), Map.of(2, replica.cluster.epoch(2)))));
+            replica.apply(replica.cluster.byLeader(new IsrChange(
+                    PARTITION, replica.cluster.partition().partitionEpoch(), Map.of(2, replica.cluster.epoch(2)))));
         } else if (role.equals("leader alone")) {
             replica.fence(2);
         }
@@ -95,12 +108,16 @@ class DonorsTest {
     }
 
     private Donor sourceOf(Donors donors) {
-        return donors.of(replica.replica()).stream().filter(donor -> donor.audit().isPresent()).findAny().orElseThrow();
+        return donors.of(replica.replica()).stream()
+                .filter(donor -> donor.audit().isPresent())
+                .findAny()
+                .orElseThrow();
     }
 
     @ParameterizedTest
     @CsvSource({"follower, 2, 6", "follower, 3,", "lagging, 2, 0", "leader, 3, 6", "leader alone, 0,"})
-    void onlyAReplicaInSyncLearnsEpochsAndNoneOutlivesItsLeadersDeletion(String role, long startOffset, Long committedEnd) throws Unavailable {
+    void onlyAReplicaInSyncLearnsEpochsAndNoneOutlivesItsLeadersDeletion(
+            String role, long startOffset, Long committedEnd) throws Unavailable {
         peerStart = startOffset;
         Donor peer = copiesAs(role).getFirst();
         if (committedEnd == null) {
@@ -115,7 +132,8 @@ class DonorsTest {
     void aPeersCompactionNeedsTheRecordsThatReplacedTheRemovedOnes(String role, long neededEnd) throws Unavailable {
         Donor peer = copiesAs(role).getFirst();
         assertThat(peer.mayAdoptCompaction(chunk(0, 8), neededEnd)).isTrue();
-        assertThatThrownBy(() -> peer.mayAdoptCompaction(chunk(0, 8), neededEnd - 1)).isInstanceOf(Unavailable.class);
+        assertThatThrownBy(() -> peer.mayAdoptCompaction(chunk(0, 8), neededEnd - 1))
+                .isInstanceOf(Unavailable.class);
     }
 
     @ParameterizedTest
@@ -123,7 +141,8 @@ class DonorsTest {
     void onlyAReplicaInSyncAsksTheBucketOrGivesUpARange(String role, boolean inSync) {
         List<Donor> copies = copiesAs(role);
         assertThat(copies.stream().anyMatch(BackupDonor.class::isInstance)).isEqualTo(inSync);
-        assertThat(catchThrowable(() -> copies.getLast().read(2, 4)) instanceof Unavailable).isNotEqualTo(inSync);
+        assertThat(catchThrowable(() -> copies.getLast().read(2, 4)) instanceof Unavailable)
+                .isNotEqualTo(inSync);
     }
 
     @Test
@@ -150,7 +169,8 @@ class DonorsTest {
         "forced stop,  1, true,  false",
         "stop,         2, true,  false"
     })
-    void aNodeThatIsDownIsAwaitedUnlessAnOperatorHasGivenItUp(String command, int minIsr, boolean down, boolean abandoned) {
+    void aNodeThatIsDownIsAwaitedUnlessAnOperatorHasGivenItUp(
+            String command, int minIsr, boolean down, boolean abandoned) {
         replica = new HostedReplica(directory, PLAIN, command.endsWith("stop") ? "m" : null, 1, 2);
         replica.configure("min.insync.replicas", Integer.toString(minIsr));
         if (down) {
@@ -158,15 +178,17 @@ class DonorsTest {
         }
         if (command.equals("reassignment")) {
             replica.apply(new ReplicationChange.BrokerRegistered(TestCluster.olderNode(3, 0), -1));
-            replica.apply(new ReplicationChange.PartitionsReassigned(List.of(new ReplicationChange.Reassignment(PARTITION, List.of(1, 3)))));
+            replica.apply(new ReplicationChange.PartitionsReassigned(
+                    List.of(new ReplicationChange.Reassignment(PARTITION, List.of(1, 3)))));
         } else if (command.endsWith("stop")) {
-            replica.apply(new MirrorRecord.DesiredSet("m", List.of("t"), Desired.STOPPED, command.equals("stop") ? Set.of() : Set.of(Permit.FORCE)));
+            replica.apply(new MirrorRecord.DesiredSet(
+                    "m", List.of("t"), Desired.STOPPED, command.equals("stop") ? Set.of() : Set.of(Permit.FORCE)));
         }
         Donors donors = donors();
         List<Donor> copies = donors.of(replica.replica());
 
         assertThat(copies.stream().takeWhile(donor -> !(donor instanceof BackupDonor)))
-            .hasSize(replica.cluster.partition().replicas().size() - (abandoned ? 2 : 1));
+                .hasSize(replica.cluster.partition().replicas().size() - (abandoned ? 2 : 1));
         assertThat(donors.omittedAny(replica.replica())).isEqualTo(abandoned);
     }
 
@@ -177,9 +199,11 @@ class DonorsTest {
         "LOG_ALIGNMENT, START, ,              true",
         "FAILED,        ,      TOPIC_DELETED, true"
     })
-    void aSourceIsTrustedOnlyWhileTheLogIsAlignedWithIt(Phase phase, Origin origin, StatusCode error, boolean diverged) {
+    void aSourceIsTrustedOnlyWhileTheLogIsAlignedWithIt(
+            Phase phase, Origin origin, StatusCode error, boolean diverged) {
         replica = new HostedReplica(directory, PLAIN, "m", 1);
-        stored = completedFuture(Optional.of(new PartitionState(phase, 1, origin, 0, error == null ? null : error.of())));
+        stored = completedFuture(
+                Optional.of(new PartitionState(phase, 1, origin, 0, error == null ? null : error.of())));
         Donors donors = donors();
         assertThat(sourceOf(donors).mayHaveDiverged()).isEqualTo(diverged);
         assertThat(donors.omittedAny(replica.replica())).isEqualTo(diverged);
@@ -196,9 +220,11 @@ class DonorsTest {
 
     @ParameterizedTest
     @CsvSource({"true, 6, true", "true, 5, false", "false, 6, false"})
-    void aSourcesCompactionNeedsACompactedTopicAndASourceThatWasNotTruncated(boolean compacted, long sourceEnd, boolean adopted) throws Unavailable {
+    void aSourcesCompactionNeedsACompactedTopicAndASourceThatWasNotTruncated(
+            boolean compacted, long sourceEnd, boolean adopted) throws Unavailable {
         replica = new HostedReplica(directory, compacted ? HostedReplica.COMPACTED : PLAIN, "m", 1);
         replica.table.cleaning().hold("m", Map.of());
-        assertThat(sourceOf(donors()).mayAdoptCompaction(chunk(0, sourceEnd), 6)).isEqualTo(adopted);
+        assertThat(sourceOf(donors()).mayAdoptCompaction(chunk(0, sourceEnd), 6))
+                .isEqualTo(adopted);
     }
 }

@@ -1,10 +1,8 @@
 package io.kagami.broker.tools.adopt;
 
-import java.io.RandomAccessFile;
-import static org.assertj.core.api.Assumptions.assumeThat;
-import org.junit.jupiter.params.provider.CsvSource;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.kagami.broker.metadata.ClusterReader;
 import io.kagami.broker.metadata.core.ClusterState;
@@ -23,6 +21,7 @@ import io.kagami.protocol.records.Codec;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -42,6 +41,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -572,7 +572,8 @@ class AdoptionTest {
 
     @Test
     void aCopyThatDoesNotFitIsRefusedButAMoveIsNot() throws IOException {
-        try (RandomAccessFile sparse = new RandomAccessFile(source.resolve("t-2/00000000000000000000.timeindex").toFile(), "rw")) {
+        try (RandomAccessFile sparse = new RandomAccessFile(
+                source.resolve("t-2/00000000000000000000.timeindex").toFile(), "rw")) {
             sparse.setLength(Files.getFileStore(dir).getTotalSpace());
         }
         assertThat(run().code()).isEqualTo(StorageCommand.FAILED);
@@ -582,7 +583,8 @@ class AdoptionTest {
     @Test
     void aMoveToAnotherFileSystemIsRefusedButACopyIsNot() throws IOException {
         Path memory = Path.of("/dev/shm");
-        assumeThat(Files.isDirectory(memory) && !Files.getFileStore(memory).equals(Files.getFileStore(dir))).isTrue();
+        assumeThat(Files.isDirectory(memory) && !Files.getFileStore(memory).equals(Files.getFileStore(dir)))
+                .isTrue();
         Files.writeString(config, "log.dirs=" + memory.resolve(dir.getFileName()) + "\nmetrics.listener=\n");
         assertThat(run("--move").code()).isEqualTo(StorageCommand.FAILED);
         assertThat(run().code()).isZero();
@@ -590,11 +592,15 @@ class AdoptionTest {
 
     @ParameterizedTest
     @CsvSource({"false, false, 1", "true, true, 1", "true, false, 0"})
-    void protectedTopicsGoOnlyToABrokerThatDeniesByDefault(boolean authorizes, boolean allowsWithoutAcl, int code) throws IOException {
+    void protectedTopicsGoOnlyToABrokerThatDeniesByDefault(boolean authorizes, boolean allowsWithoutAcl, int code)
+            throws IOException {
         String authorizer = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer\n";
         Path old = Files.writeString(dir.resolve("old.properties"), authorizer);
         if (authorizes) {
-            Files.writeString(config, Files.readString(config) + authorizer + "super.users=User:ANONYMOUS\nallow.everyone.if.no.acl.found=" + allowsWithoutAcl);
+            Files.writeString(
+                    config,
+                    Files.readString(config) + authorizer
+                            + "super.users=User:ANONYMOUS\nallow.everyone.if.no.acl.found=" + allowsWithoutAcl);
         }
         assertThat(run("--old-config", old.toString()).code()).isEqualTo(code);
     }

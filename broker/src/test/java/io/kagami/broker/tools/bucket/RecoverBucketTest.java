@@ -1,5 +1,6 @@
 package io.kagami.broker.tools.bucket;
 
+import org.apache.kafka.common.internals.Topic;
 import static io.kagami.broker.tools.bucket.HandmadeBackup.START_MS;
 import static io.kagami.broker.tools.bucket.HandmadeBackup.batch;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -707,5 +708,32 @@ class RecoverBucketTest {
         recover("--take-over", "--override", "log.dirs=" + data + "," + dir.resolve("second"));
         assertThat(metadata().brokerConfigs()).isEqualTo(Map.of("", Map.of("log.retention.ms", "-1")));
         assertThat(List.of(data, dir.resolve("second"))).allMatch(LogDirectories::holdsLogs);
+    }
+
+    @Test
+    void aGroupIsNotMovedForAnOffsetThatALaterCommitHasReplaced() throws IOException {
+        PartitionId groups = backup.topic(OffsetsTopic.NAME);
+        backup.append(orders, batch(3, 1));
+        backup.append(groups, commit(inTransaction(PRODUCER, 0), 8), commit(new BatchBuilder(Codec.NONE), 1), marker(PRODUCER, 0, true));
+        backup.behind.put(orders, "BACKUP_BACKLOG");
+        backup.point();
+
+        recover("--accept-loss");
+
+        assertThat(committed()).isOne();
+    }
+
+    @Test
+    void aCommittingTransactionWhoseLastRecordsAreLostIsAborted() throws IOException {
+        PartitionId transactions = backup.topic(Topic.TRANSACTION_STATE_TOPIC_NAME);
+        backup.append(orders, batch(1, 1), written(0));
+        backup.point();
+        backup.append(orders, written(0));
+        store.objects.remove(backup.pack());
+        backup.append(transactions, state(PRODUCER, 0, TxnPhase.PREPARE_COMMIT, 0));
+
+        recover("--accept-loss", "--at", backup.point().key().path());
+
+        assertThat(offsets("orders")).containsExactly(0L);
     }
 }

@@ -537,4 +537,24 @@ class UpkeepCommandsTest {
         storeMs++;
         run(0, "delete a.1 --yes");
     }
+
+    @Test
+    void aPinThatArrivesWhileThePointsAreDeletedKeepsItsRecords() throws IOException {
+        history.run(3, true);
+        Map<String, byte[]> unpinned = Map.copyOf(store.objects);
+        run(0, "pin drill");
+        Map<String, byte[]> pin = new HashMap<>(store.objects);
+        pin.keySet().removeAll(unpinned.keySet());
+        store.objects.keySet().removeAll(pin.keySet());
+        passTime();
+        onList = directory -> {
+            if (store.objects.keySet().stream().noneMatch(key -> key.startsWith(PointKey.directory("a.1")))) {
+                store.objects.putAll(pin);
+            }
+        };
+
+        run(1, "delete a.1 --yes");
+
+        assertThat(column(0, "verify --at drill", "points", "state")).containsExactly("INTACT");
+    }
 }

@@ -1,14 +1,14 @@
 package io.kagami.sim.bucket;
 
-import io.kagami.protocol.Causes;
-import io.kagami.broker.ConfigFault;
 import static io.kagami.sim.bucket.OffloadWorld.ENABLE;
 import static io.kagami.sim.bucket.OffloadWorld.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.broker.ConfigFault;
 import io.kagami.broker.bucket.format.PointKey;
 import io.kagami.broker.bucket.format.Points;
 import io.kagami.log.LogView;
+import io.kagami.protocol.Causes;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.bucket.SimBucket.Result;
 import io.kagami.sim.mirror.Applications;
@@ -16,8 +16,8 @@ import io.kagami.sim.runtime.Threshold;
 import io.kagami.sim.world.Drive;
 import io.kagami.sim.world.Node;
 import io.kagami.sim.world.World;
-import java.util.Comparator;
 import java.nio.file.Files;
+import java.util.Comparator;
 import java.util.Map;
 import java.util.TreeMap;
 import org.apache.kafka.common.TopicPartition;
@@ -143,17 +143,21 @@ class DownloadsTest {
             assertThat(table(copy)).isEqualTo(Map.of(1, 301, 2, 328, 3, 329));
             o.assertReadable(copy.applications);
 
-            o.mirror.operator.via(copy.node, () -> assertThat(o.mirror
-                            .operator
-                            .cli("bucket", "take-over", "--yes")
-                            .exitCode())
-                    .isZero());
+            o.mirror.operator.via(
+                    copy.node,
+                    () -> assertThat(o.mirror
+                                    .operator
+                                    .cli("bucket", "take-over", "--yes")
+                                    .exitCode())
+                            .isZero());
             put(copy.applications, o, 2, null);
             o.mirror.await(
                     "the compaction",
                     () -> view(copy).evicted().isEmpty() && view(copy).compactedTo() > 0);
-            o.mirror.await("the end of the pin", 120_000, () -> o.bucket.keys().stream()
-                    .noneMatch(key -> key.contains(Points.inheritedPinName(""))));
+            o.mirror.await(
+                    "the end of the pin",
+                    120_000,
+                    () -> o.bucket.keys().stream().noneMatch(key -> key.contains(Points.inheritedPinName(""))));
             o.bucket.keys().stream()
                     .filter(key -> key.startsWith(point.prefix()))
                     .forEach(o.bucket::lose);
@@ -173,7 +177,12 @@ class DownloadsTest {
     void aDownloadLeavesAMarginAboveTheFloorToNewRecords() {
         OffloadWorld.simulate(1, o -> {
             // The margin of a disk with this much in use is as large as the floor.
-            o.world.node(1).process().call(() -> Files.write(o.world.node(1).process().path(Node.DATA + "/ballast"), new byte[4 * (int) World.FLOOR_BYTES]));
+            o.world
+                    .node(1)
+                    .process()
+                    .call(() -> Files.write(
+                            o.world.node(1).process().path(Node.DATA + "/ballast"),
+                            new byte[4 * (int) World.FLOOR_BYTES]));
             o.world.node(1).data().leaveFree(World.FLOOR_BYTES * 7 / 4);
             o.mirror.run(2_000);
             o.mirror.setTopicConfig(TOPIC, ENABLE, "false");

@@ -1,6 +1,7 @@
 package io.kagami.sim.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.kagami.broker.ConfigFault;
 import io.kagami.broker.metadata.core.BrokerImage;
 import io.kagami.broker.metadata.core.ReplicationChange;
@@ -33,7 +34,8 @@ class NodeIdentityTest {
             BrokerImage registered = world.image().brokers().node(3).orElseThrow();
 
             stranger.kill();
-            for (Map<String, String> mistake : List.of(Map.of("node.id", "3"), Map.of("node.id", "4", "cluster.id", "other"))) {
+            for (Map<String, String> mistake :
+                    List.of(Map.of("node.id", "3"), Map.of("node.id", "4", "cluster.id", "other"))) {
                 stranger.data().wipe();
                 stranger.metadata().wipe();
                 stranger.settings().putAll(mistake);
@@ -42,10 +44,18 @@ class NodeIdentityTest {
             assertThat(world.image().brokers().nodes()).hasSize(3).contains(registered);
 
             // As a process on a copy of the holder's directories would.
-            assertEnds(world, holder, IllegalStateException.class, () -> voter.process().call(() -> voter.cluster().propose(new ReplicationChange.BrokerRegistered(registered.registration(), -1))));
+            assertEnds(
+                    world,
+                    holder,
+                    IllegalStateException.class,
+                    () -> voter.process()
+                            .call(() -> voter.cluster()
+                                    .propose(new ReplicationChange.BrokerRegistered(registered.registration(), -1))));
 
             voter.kill();
-            voter.settings().keySet().removeAll(List.of("controller.quorum.voters", "controller.listener.names", "process.roles"));
+            voter.settings()
+                    .keySet()
+                    .removeAll(List.of("controller.quorum.voters", "controller.listener.names", "process.roles"));
             voter.settings().put("listeners", "PLAINTEXT://" + voter.address(Node.PORT));
             assertEnds(world, voter, ConfigFault.class, voter::start);
         });
