@@ -158,7 +158,7 @@ final class CaseRun {
                 waiting.clear();
                 restart.run();
             }
-            case TOPIC -> topic(step.body().toString().split(" "));
+            case TOPIC -> topic(step);
             case ASK, BYTES -> {
                 kafka.send(step, number);
                 kagami.send(step, number);
@@ -222,11 +222,11 @@ final class CaseRun {
 
     private Object settled(Side side, Step step) {
         AtomicReference<Object> answer = new AtomicReference<>(side.receive(step));
-        if (has(LATER, answer.get())) {
+        if (asksToRepeat(answer.get())) {
             eventually(() -> {
                 side.send(step, number);
                 answer.set(side.receive(step));
-                return !has(LATER, answer.get());
+                return !asksToRepeat(answer.get());
             });
         }
         return answer.get();
@@ -242,6 +242,10 @@ final class CaseRun {
             });
         }
         return answer.get();
+    }
+
+    static boolean asksToRepeat(Object answer) {
+        return has(LATER, answer);
     }
 
     private static boolean has(Set<Long> errors, Object answer) {
@@ -286,20 +290,29 @@ final class CaseRun {
                 .toList();
     }
 
-    /** {@code NAME [PARTITIONS [KEY=VALUE...]]}. */
-    private void topic(String[] words) {
-        int partitions = words.length > 1 ? Integer.parseInt(words[1]) : 1;
+    /** The request of a step {@code topic NAME [PARTITIONS [KEY=VALUE...]]}. */
+    static Step creation(Step topic) {
+        String[] words = topic.body().toString().split(" ");
         StringBuilder configs = new StringBuilder();
         for (int i = 2; i < words.length; i++) {
             String[] config = words[i].split("=", 2);
             configs.append("{name: '" + config[0] + "', value: '" + config[1] + "'}");
         }
-        step(ask(
+        return ask(
                 words[0].replace("%", ""),
                 ApiKeys.CREATE_TOPICS,
-                "{timeoutMs: 20000, topics: [{name: '" + words[0] + "', numPartitions: " + partitions
-                        + ", replicationFactor: 1, configs: [" + configs + "]}]}"));
-        String all = IntStream.range(0, partitions)
+                "{timeoutMs: 20000, topics: [{name: '" + words[0] + "', numPartitions: " + partitions(words)
+                        + ", replicationFactor: 1, configs: [" + configs + "]}]}");
+    }
+
+    private static int partitions(String[] words) {
+        return words.length > 1 ? Integer.parseInt(words[1]) : 1;
+    }
+
+    private void topic(Step topic) {
+        step(creation(topic));
+        String[] words = topic.body().toString().split(" ");
+        String all = IntStream.range(0, partitions(words))
                 .mapToObj(partition -> "{partitionIndex: " + partition + ", timestamp: -1}")
                 .collect(Collectors.joining(" "));
         // metadata names a leader a moment before Kafka's leads

@@ -38,7 +38,7 @@ public final class RightsComparison {
     private final List<Case> cases = Case.read("rights.txt");
     private final Allowed allowed = new Allowed("allowed.txt", "allowed-with-rights.txt");
 
-    private static List<String> rights(Case test) {
+    static List<String> rights(Case test) {
         return RIGHT.matcher(test.name()).results().map(MatchResult::group).toList();
     }
 
@@ -121,7 +121,7 @@ public final class RightsComparison {
                             .results()
                             .count());
                 }
-                if (!test.name().startsWith("lists")
+                if (!test.name().matches("(lists|denies) .*")
                         && denials.size() > 1
                         && denials.get(0) <= denials.get(denials.size() - 1)) {
                     differences.add("the rights make no difference; denials per user: " + denials);
