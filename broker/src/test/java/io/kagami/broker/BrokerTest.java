@@ -401,6 +401,7 @@ class BrokerTest {
         PartitionProduceResponse answer = produce(9, "__consumer_offsets", batch(Codec.NONE, "x"));
         assertThat(answer.errorCode()).isEqualTo(Errors.INVALID_TOPIC_EXCEPTION.code());
         assertThat(answer.errorMessage()).contains("__consumer_offsets");
+        assertThat(deleteRecords("__consumer_offsets", 0, -1)).containsExactly("-1/INVALID_TOPIC_EXCEPTION");
     }
 
     @Test
@@ -514,8 +515,9 @@ class BrokerTest {
         DeleteRecordsRequestData request = new DeleteRecordsRequestData().setTopics(List.of(asked));
         DeleteRecordsResponseData answer = (DeleteRecordsResponseData) client.call(ApiKeys.DELETE_RECORDS, 2, request);
         List<String> results = new ArrayList<>();
-        answer.topics().forEach(each -> each.partitions()
-                .forEach(p -> results.add(p.lowWatermark() + "/" + Errors.forCode(p.errorCode()))));
+        answer.topics()
+                .forEach(each -> each.partitions()
+                        .forEach(p -> results.add(p.lowWatermark() + "/" + Errors.forCode(p.errorCode()))));
         return results;
     }
 

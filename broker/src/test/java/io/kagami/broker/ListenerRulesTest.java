@@ -30,6 +30,7 @@ import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterConfigsResource;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterableConfig;
 import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
+import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.RemoveRaftVoterRequestData;
 import org.apache.kafka.common.message.RemoveRaftVoterResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -170,5 +171,12 @@ class ListenerRulesTest {
             }
             assertThat(set(node, "max.connections", "50")).isEqualTo(Errors.NONE);
         }
+    }
+
+    @Test
+    void theControllerListenerEndsAConnectionThatSendsARequestForBrokers() throws IOException {
+        controller.send(ApiKeys.METADATA, 12, new MetadataRequestData());
+
+        assertThat(controller.closedByPeer()).isTrue();
     }
 }

@@ -8,8 +8,10 @@ import io.kagami.broker.group.OffsetsTopic;
 import io.kagami.broker.metadata.Placement;
 import io.kagami.broker.metadata.RaftCluster;
 import io.kagami.broker.metadata.Releases;
+import io.kagami.broker.metadata.core.KeptLogs;
 import io.kagami.broker.metadata.core.MirrorRecord.DesiredSet;
 import io.kagami.broker.metadata.core.MirrorRecord.MirrorCreated;
+import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.network.Session;
 import io.kagami.broker.network.api.Admissions;
@@ -31,6 +33,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.AlterConfigsResponseData;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
@@ -70,6 +73,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** The answers were compared with those of a real Kafka 4.4.0 broker to the same requests. */
 class MetadataApisTest {
@@ -399,8 +404,9 @@ class MetadataApisTest {
                     new DescribeTopicPartitionsRequestData().setResponsePartitionLimit(limit);
             for (int page = 0; page < 20; page++) {
                 var answer = (DescribeTopicPartitionsResponseData) ask(body, 0);
-                answer.topics().forEach(t -> t.partitions()
-                        .forEach(p -> seen.append(t.name()).append(p.partitionIndex())));
+                answer.topics()
+                        .forEach(t -> t.partitions()
+                                .forEach(p -> seen.append(t.name()).append(p.partitionIndex())));
                 if (answer.nextCursor() == null) {
                     break;
                 }
@@ -654,5 +660,53 @@ class MetadataApisTest {
         assertThat(grow(false, growth("t", 4))).containsExactly("t 0 null");
         assertThat(cluster.image().topics().get("t").partitions()).isEqualTo(4);
         assertThat(cluster.image().topics().get("u").partitions()).isEqualTo(2);
+    }
+
+    static List<String> topicsOfTheMirrors() {
+        return List.of(OwnTopics.MIRROR_STATE, OwnTopics.MIRROR_LEDGER, KeptLogs.topicOf("0123456789ab"));
+    }
+
+    @ParameterizedTest
+    @MethodSource("topicsOfTheMirrors")
+    void noClientCreatesChangesOrDeletesATopicOfTheMirrors(String name) {
+        assertThat(create(false, topic(name, 1, 1)).topics().find(name).errorCode())
+                .isNotZero();
+        assertThat(cluster.image().topics()).isEmpty();
+        Uuid id = new Uuid(1, 1);
+        cluster.createTopic(
+                        name,
+                        id,
+                        List.of(0),
+                        Map.of("retention.ms", "-1"),
+                        null,
+                        Uuid.ZERO_UUID,
+                        Placement.automatic(1))
+                .toCompletableFuture()
+                .join();
+        TopicImage before = cluster.image().topics().get(name);
+
+        ask(new DeleteTopicsRequestData().setTopicNames(List.of(name)), 5);
+        ask(
+                new DeleteTopicsRequestData()
+                        .setTopics(List.of(new DeleteTopicsRequestData.DeleteTopicState().setTopicId(id))),
+                6);
+        CreatePartitionsRequestData grow = new CreatePartitionsRequestData();
+        grow.topics()
+                .add(new CreatePartitionsRequestData.CreatePartitionsTopic()
+                        .setName(name)
+                        .setCount(2)
+                        .setAssignments(null));
+        ask(grow, 3);
+        AlterConfigsRequestData reset = new AlterConfigsRequestData();
+        reset.resources()
+                .add(new AlterConfigsRequestData.AlterConfigsResource()
+                        .setResourceType(ConfigResource.Type.TOPIC.id())
+                        .setResourceName(name));
+        ask(reset, 2);
+
+        assertThat(cluster.image().topics().get(name)).isEqualTo(before);
+        assertThat(((DescribeTopicPartitionsResponseData) ask(new DescribeTopicPartitionsRequestData(), 0)).topics())
+                .as("kept ranges are hidden")
+                .hasSize(OwnTopics.isKept(name) ? 0 : 1);
     }
 }

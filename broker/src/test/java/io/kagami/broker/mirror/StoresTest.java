@@ -21,27 +21,16 @@ import io.kagami.broker.mirror.core.StoreKey;
 import io.kagami.broker.mirror.ledger.LedgerCalls;
 import io.kagami.broker.mirror.ledger.LedgerCalls.Line;
 import io.kagami.broker.mirror.ledger.LedgerStore;
-import io.kagami.broker.mirror.shard.ShardContext;
 import io.kagami.broker.mirror.state.StateCalls;
 import io.kagami.broker.mirror.state.StateCalls.Change;
 import io.kagami.broker.mirror.state.StateCalls.Proposal;
 import io.kagami.broker.mirror.state.StateCalls.StopPosition;
 import io.kagami.broker.mirror.state.StateCalls.Write;
 import io.kagami.broker.mirror.state.StateStore;
-import io.kagami.broker.network.check.NodeCheck;
-import io.kagami.broker.network.check.NodeFindings;
-import io.kagami.broker.network.peer.NoPeers;
 import io.kagami.broker.network.rpc.NodeCalls;
-import io.kagami.broker.partition.PartitionLoops;
-import io.kagami.broker.partition.PartitionTable;
-import io.kagami.broker.partition.TestNodes;
 import io.kagami.broker.partition.shard.CoordinatorMemory;
-import io.kagami.log.FileLogDirectory;
-import io.kagami.log.LogDirectory;
-import io.kagami.log.LogOptions;
 import io.kagami.log.LogReader;
 import io.kagami.log.LogView;
-import io.kagami.log.disk.DiskWatch;
 import io.kagami.mirror.core.Cuts;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.LastPosition;
@@ -49,9 +38,11 @@ import io.kagami.mirror.core.Origin;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.failover.core.ReceiptGroups;
+import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorJournal;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.ports.SyncedOffsets;
+import io.kagami.protocol.Causes;
 import io.kagami.protocol.ledger.GroupDifference;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.ledger.LedgerJson;
@@ -63,12 +54,10 @@ import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.records.RecordBatches;
 import io.kagami.protocol.status.StatusCode;
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -76,9 +65,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.awaitility.Awaitility;
@@ -94,39 +83,21 @@ class StoresTest {
     @TempDir
     Path directory;
 
-    private final Executor later = CompletableFuture.delayedExecutor(20, TimeUnit.MILLISECONDS);
     private RaftCluster cluster;
-    private LogDirectory logs;
-    private PartitionLoops loops;
-    private PartitionTable partitions;
+    private StorageNode node;
     private NodeCalls calls;
     private StateStore states;
     private LedgerStore ledger;
-    private SimpleMeterRegistry registry;
 
     @BeforeEach
     void open() {
-        cluster = RaftCluster.start(directory.resolve("meta"), 1, null, InstantSource.system(), failure -> {
-            throw new AssertionError(failure);
-        });
-        logs = FileLogDirectory.open(directory.resolve("data"), name -> LogOptions.DEFAULT, InstantSource.system());
-        loops = new PartitionLoops(2, new DiskWatch(List.of(), System::nanoTime), (what, failure) -> {
-            throw new AssertionError(what, failure);
-        });
-        partitions = new PartitionTable(
-                logs, loops, (topic, overrides) -> LogOptions.DEFAULT, Map::of, TestNodes.UNREGISTERED);
-        cluster.prepare(partitions::follow);
-        registry = new SimpleMeterRegistry();
-        calls = new NodeCalls(cluster, new NoPeers());
-        ShardContext node = new ShardContext(cluster, partitions, calls, InstantSource.system(), later);
-        states = new StateStore(node, InternalTopic.states(cluster, 4, 3), new CoordinatorMemory(1 << 30, () -> 0));
+        node = new StorageNode(directory);
+        cluster = node.cluster;
+        calls = node.context.calls();
+        states = new StateStore(
+                node.context, InternalTopic.states(cluster, 4, 3), new CoordinatorMemory(1 << 30, () -> 0));
         states.start();
-        ledger = new LedgerStore(
-                node,
-                InternalTopic.ledger(cluster, 3),
-                new NodeCheck(cluster, node.calls(), new NodeFindings(), () -> null, null),
-                registry);
-        ledger.start();
+        ledger = node.ledger();
         get(states.loaded());
         load();
     }
@@ -158,10 +129,7 @@ class StoresTest {
     void close() {
         states.close();
         ledger.close();
-        partitions.close();
-        loops.close();
-        logs.close();
-        cluster.close();
+        node.close();
     }
 
     private void restart() {
@@ -276,12 +244,14 @@ class StoresTest {
 
         List<Write> stale = List.of(
                 new Write(former, incarnation, fail),
+                new Write(new StateCalls.Writer(id, 2, leader.electedEpoch()), incarnation, fail),
                 new Write(former, incarnation, Change.of(new StopPosition("source", position))),
                 new Write(former, incarnation, Change.truncation(0)),
                 new Write(leader, incarnation - 1, fail));
         assertThat(get(shard.writeAll(number, stale)))
                 .extracting(written -> Errors.forCode(written.error()))
                 .containsExactly(
+                        Errors.FENCED_LEADER_EPOCH,
                         Errors.FENCED_LEADER_EPOCH,
                         Errors.FENCED_LEADER_EPOCH,
                         Errors.FENCED_LEADER_EPOCH,
@@ -409,7 +379,8 @@ class StoresTest {
         assertThat(lines(false)).hasSize(2);
         assertThat(lines(false)).extracting(Line::mirror).containsExactly("m", "n");
         assertThat(lines(true)).hasSize(2);
-        assertThat(registry.get("kagami.mirror.ledger.entries")
+        assertThat(node.registry
+                        .get("kagami.mirror.ledger.entries")
                         .tag("mirror", "m")
                         .counter()
                         .count())
@@ -475,7 +446,7 @@ class StoresTest {
     private List<BatchView> batches(String topic) throws IOException {
         List<BatchView> batches = new ArrayList<>();
         for (int number = 0; number < cluster.image().topics().get(topic).partitions(); number++) {
-            LogView view = partitions.get(topic, number).orElseThrow().view();
+            LogView view = node.partitions.get(topic, number).orElseThrow().view();
             if (view.endOffset() > 0) {
                 new LogReader(view, LogReader.Check.COLD, Integer.MAX_VALUE)
                         .scan(0, view.endOffset(), bytes -> batches.addAll(RecordBatches.of(bytes)));
@@ -567,7 +538,7 @@ class StoresTest {
                         5,
                         LedgerKeys.identity(receipt).getBytes(StandardCharsets.UTF_8),
                         LedgerJson.write(receipt).getBytes(StandardCharsets.UTF_8)));
-        get(partitions.get(OwnTopics.MIRROR_LEDGER, 0).orElseThrow().append(batch.build()));
+        get(node.partitions.get(OwnTopics.MIRROR_LEDGER, 0).orElseThrow().append(batch.build()));
         restart();
         List<Receipt> read = new ArrayList<>();
         for (long offset = 0; offset >= 0; ) {
@@ -580,5 +551,21 @@ class StoresTest {
                         .mapToObj(StoresTest::largeReceipt)
                         .toList()))
                 .isTrue();
+    }
+
+    @Test
+    void onlyTheLeaderOfAPartitionAddsOrTakesBackItsEntries() {
+        get(cluster.propose(new MirrorCreated("m", Map.of())));
+        create("t", ID, 1);
+        LedgerEntry cut = new LedgerEntry(1, "m", "t", ID, 0, LedgerEntry.Kind.TRUNCATED, 5, 9, 0, 0, "", null, null);
+        LedgerEntry other =
+                new LedgerEntry(1, "m", "t", ID, 0, LedgerEntry.Kind.RETENTION_GAP, 0, 4, 0, 0, "", null, null);
+        get(ledger.add(cut));
+        LedgerCalls log = calls.on(1, LedgerCalls.class, "", 0);
+
+        assertThat(Stream.of(log.addEntry(2, other), log.takeBack(2, cut, 2)))
+                .map(call -> get(call.handle((done, failure) -> Refused.codeOf(Causes.of(failure)))))
+                .containsOnly(Errors.FENCED_LEADER_EPOCH.code());
+        assertThat(count()).isEqualTo(Map.of(LedgerEntry.Kind.TRUNCATED, 1L));
     }
 }

@@ -34,6 +34,7 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.handler.ssl.SslHandler;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -241,10 +242,12 @@ class CertificatesTest {
     }
 
     private static void awaitWarnings(ListenerCertificates certificates, StatusCode... codes) throws Exception {
-        Eventually.succeeds(SOON, () -> assertThat(certificates.findings())
-                .allMatch(found -> found.severity() == Severity.WARNING)
-                .extracting(found -> StatusCode.valueOf(found.notice().code()))
-                .containsExactly(codes));
+        Eventually.succeeds(
+                SOON,
+                () -> assertThat(certificates.findings())
+                        .allMatch(found -> found.severity() == Severity.WARNING)
+                        .extracting(found -> StatusCode.valueOf(found.notice().code()))
+                        .containsExactly(codes));
     }
 
     @Test
@@ -320,10 +323,7 @@ class CertificatesTest {
     @Test
     void aMirrorReportsItsOwnCertificateAndTheCurrentOneOfItsSource() throws Exception {
         Node source = new Node(oldCa.issue("source", Duration.ofDays(1), HOST), oldCa);
-        MirrorCredentials credentials = new MirrorCredentials(
-                new SecurityPolicy.AllowList(List.of(dir), dir.resolve("key"), List.of(), List.of(), List.of()),
-                List.of(),
-                MirrorCredentials.Membership.SINGLE_NODE);
+        MirrorCredentials credentials = credentials();
         Map<String, String> configs =
                 new HashMap<>(oldCa.issue("mirror", Duration.ofDays(5)).keyStore("PEM"));
         configs.putAll(oldCa.root().trustStore("PEM"));
@@ -340,11 +340,14 @@ class CertificatesTest {
         InstantSource later = InstantSource.offset(InstantSource.system(), Duration.ofDays(2));
         try (MirrorCertificates certificates = new MirrorCertificates(credentials, later)) {
             certificates.follow(List.of(new MirrorSpec("m", null, configs)));
-            Eventually.succeeds(SOON, () -> assertThat(certificates.findings())
-                    .extracting(
-                            NodeFinding::severity,
-                            found -> found.notice().values().get("store"))
-                    .containsExactly(tuple(Severity.WARNING, "key store"), tuple(Severity.ERROR, "source cluster")));
+            Eventually.succeeds(
+                    SOON,
+                    () -> assertThat(certificates.findings())
+                            .extracting(
+                                    NodeFinding::severity,
+                                    found -> found.notice().values().get("store"))
+                            .containsExactly(
+                                    tuple(Severity.WARNING, "key store"), tuple(Severity.ERROR, "source cluster")));
             source.swap(oldKey, oldCa);
             Eventually.succeeds(SOON, () -> {
                 credentials.sourceChains().refresh("m", security, later.instant());
@@ -359,5 +362,41 @@ class CertificatesTest {
         }
         connection.close();
         Eventually.within(SOON).until(() -> credentials.sourceChains().of("m").isEmpty());
+    }
+
+    /** The server's certificate names only localhost. */
+    @ParameterizedTest
+    @CsvSource({
+        "localhost, true, , true",
+        "localhost, false, , false",
+        "elsewhere, true, , false",
+        "elsewhere, true, HTTPS, false",
+        "elsewhere, true, '', true",
+        "elsewhere, false, '', false"
+    })
+    void aClientAcceptsOnlyATrustedServerOfItsName(String host, boolean trusted, String algorithm, boolean accepted)
+            throws Exception {
+        int port = new Node(oldKey, oldCa).address.getPort();
+        Map<String, String> configs = new HashMap<>(oldKey.keyStore("PEM"));
+        configs.putAll((trusted ? oldCa : newCa).root().trustStore("PEM"));
+        configs.put("security.protocol", "SSL");
+        configs.compute("ssl.endpoint.identification.algorithm", (key, unset) -> algorithm);
+        SslHandler tls =
+                credentials().security("m", configs).prepare().newTlsHandler(ByteBufAllocator.DEFAULT, host, port);
+        new Bootstrap()
+                .group(io)
+                .channel(NioSocketChannel.class)
+                .handler(tls)
+                .connect(HOST, port)
+                .sync();
+
+        assertThat(tls.handshakeFuture().await().isSuccess()).isEqualTo(accepted);
+    }
+
+    private static MirrorCredentials credentials() {
+        return new MirrorCredentials(
+                new SecurityPolicy.AllowList(List.of(dir), dir.resolve("key"), List.of(), List.of(), List.of()),
+                List.of(),
+                MirrorCredentials.Membership.SINGLE_NODE);
     }
 }

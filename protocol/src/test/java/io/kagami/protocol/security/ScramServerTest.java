@@ -62,4 +62,20 @@ class ScramServerTest {
         message.proof(formatter.clientProof(salted, clientFirst, serverFirst, message));
         return message;
     }
+
+    @ParameterizedTest
+    @CsvSource({
+        "SCRAM-SHA-256, 32, 32, 4096, true",
+        "SCRAM-SHA-512, 64, 64, 100000, true",
+        "SCRAM-SHA-256, 32, 32, 4095, false",
+        "SCRAM-SHA-512, 32, 64, 4096, false",
+        "SCRAM-SHA-512, 64, 32, 4096, false",
+        "PLAIN, 64, 64, 4096, false"
+    })
+    void aWeakCredentialOrOneOfAnotherMechanismIsInvalid(
+            String mechanism, int storedKey, int serverKey, int iterations, boolean valid) {
+        String text = ScramCredentials.fromKeys(new byte[1], new byte[storedKey], new byte[serverKey], iterations);
+
+        assertThat(ScramCredentials.isValid(mechanism, text)).isEqualTo(valid);
+    }
 }

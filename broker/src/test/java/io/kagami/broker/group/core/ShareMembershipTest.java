@@ -2,11 +2,14 @@ package io.kagami.broker.group.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.broker.core.group.ConsumerLimits;
+import io.kagami.broker.core.group.GroupSettings;
 import io.kagami.broker.group.core.classic.Outcome;
 import io.kagami.broker.group.core.offsets.OffsetMoves;
 import io.kagami.broker.group.core.offsets.OffsetRetention;
 import io.kagami.broker.group.core.record.GroupRecord.Commit;
 import io.kagami.broker.group.core.record.GroupRecord.Offset;
+import io.kagami.broker.group.core.record.RecordSizes;
 import io.kagami.broker.group.core.share.ShareOffsets;
 import io.kagami.broker.group.core.share.ShareOffsets.Exchange;
 import io.kagami.broker.group.core.share.ShareOffsets.Exchanged;
@@ -18,6 +21,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitResponseData;
 import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
@@ -59,8 +64,10 @@ class ShareMembershipTest {
     }
 
     private Map<PartitionName, ShareOffsets.Held> exchange(GroupPosition expected, GroupPosition next) {
-        return driver.ask(Exchanged.class, (shard, token, nowMs) -> shard.shareOffsets()
-                        .exchange(token, "g", List.of(new Exchange(AT, expected, next)), nowMs))
+        return driver.ask(
+                        Exchanged.class,
+                        (shard, token, nowMs) -> shard.shareOffsets()
+                                .exchange(token, "g", List.of(new Exchange(AT, expected, next)), nowMs))
                 .held();
     }
 
@@ -104,8 +111,9 @@ class ShareMembershipTest {
         beat("a", 0);
         assertThat(exchange(null, startAt(5)).get(AT).current()).isEqualTo(startAt(5));
         beat("a", -1);
-        driver.ask(ShareOffsets.Result.class, (shard, token, nowMs) -> shard.shareOffsets()
-                .alter(token, "g", Map.of(AT, ShareState.at(2)), nowMs));
+        driver.ask(
+                ShareOffsets.Result.class,
+                (shard, token, nowMs) -> shard.shareOffsets().alter(token, "g", Map.of(AT, ShareState.at(2)), nowMs));
         driver.advance(Duration.ofDays(365).toMillis());
         driver.carryOut(
                 driver.shard.onExpiry("g", (group, topic, partition) -> OffsetRetention.NO_DELAY, driver.nowMs));
@@ -115,8 +123,10 @@ class ShareMembershipTest {
 
     private GroupPosition read(int partition) {
         PartitionName at = new PartitionName("t", partition);
-        return driver.ask(Exchanged.class, (shard, token, nowMs) -> shard.shareOffsets()
-                        .exchange(token, "g", List.of(new Exchange(at, null, null)), nowMs))
+        return driver.ask(
+                        Exchanged.class,
+                        (shard, token, nowMs) ->
+                                shard.shareOffsets().exchange(token, "g", List.of(new Exchange(at, null, null)), nowMs))
                 .held()
                 .get(at)
                 .current();
@@ -137,8 +147,9 @@ class ShareMembershipTest {
 
     @Test
     void aPartitionThatOffsetsFromElsewhereLackStartsAtItsFirstRecord() {
-        driver.ask(ShareOffsets.Result.class, (shard, token, nowMs) -> shard.shareOffsets()
-                .alter(token, "g", Map.of(AT, ShareState.at(2)), nowMs));
+        driver.ask(
+                ShareOffsets.Result.class,
+                (shard, token, nowMs) -> shard.shareOffsets().alter(token, "g", Map.of(AT, ShareState.at(2)), nowMs));
 
         assertThat(read(1)).isEqualTo(startAt(0));
     }
@@ -161,8 +172,9 @@ class ShareMembershipTest {
         driver.restart();
 
         assertThat(driver.committed("g").committedOffset()).isEqualTo(7);
-        assertThat(driver.shard.list()).singleElement().matches(group -> group.groupType()
-                .equals("classic"));
+        assertThat(driver.shard.list())
+                .singleElement()
+                .matches(group -> group.groupType().equals("classic"));
     }
 
     private Errors sync(String group, GroupPosition position) {
@@ -201,5 +213,96 @@ class ShareMembershipTest {
         driver.restart();
         assertThat(position("consumer")).isEqualTo(consumer);
         assertThat(position("share")).isEqualTo(state.below(7).toOffset());
+    }
+
+    private Errors error(String memberId, int epoch) {
+        return Errors.forCode(beat(memberId, epoch).errorCode());
+    }
+
+    @Test
+    void aMemberIsFencedAtAnyEpochButTheLastTwoThatItWasTold() {
+        int first = beat("a", 0).memberEpoch();
+        beat("b", 0);
+        int second = beat("a", first).memberEpoch();
+        assertThat(error("a", first)).as("its response was lost").isEqualTo(Errors.NONE);
+        assertThat(error("a", second + 1)).isEqualTo(Errors.FENCED_MEMBER_EPOCH);
+        assertThat(error("a", second)).isEqualTo(Errors.NONE);
+        assertThat(error("a", first)).isEqualTo(Errors.FENCED_MEMBER_EPOCH);
+
+        driver.restart();
+        assertThat(error("a", second + 1)).isEqualTo(Errors.FENCED_MEMBER_EPOCH);
+        assertThat(error("a", second)).isEqualTo(Errors.NONE);
+    }
+
+    @Test
+    void aFullGroupKeepsItsMembersAndTakesNoOther() {
+        ConsumerLimits usual = driver.consumerLimits;
+        driver.consumerLimits = new ConsumerLimits(
+                usual.session(),
+                usual.heartbeat(),
+                usual.assignmentInterval(),
+                usual.membersMax(),
+                usual.assignors(),
+                usual.migration(),
+                new GroupSettings(Map.of("group.share.max.size", "2")));
+        driver.restart();
+
+        assertThat(List.of(error("a", 0), error("b", 0), error("c", 0)))
+                .containsExactly(Errors.NONE, Errors.NONE, Errors.GROUP_MAX_SIZE_REACHED);
+        assertThat(send(new ShareGroupHeartbeatRequestData()
+                                .setGroupId("g")
+                                .setMemberId("a")
+                                .setSubscribedTopicNames(List.of("u")))
+                        .errorCode())
+                .isZero();
+    }
+
+    private ShareOffsets.Result alter(Map<PartitionName, ShareState> states) {
+        return driver.ask(
+                ShareOffsets.Result.class,
+                (shard, token, nowMs) -> shard.shareOffsets().alter(token, "g", states, nowMs));
+    }
+
+    private ShareOffsets.Result delete(String topic) {
+        return driver.ask(
+                ShareOffsets.Result.class,
+                (shard, token, nowMs) -> shard.shareOffsets().delete(token, "g", Set.of(topic), nowMs));
+    }
+
+    @Test
+    void anOperatorChangesOnlyTheNamedOffsetsOfAGroupWithoutMembers() {
+        PartitionName other = new PartitionName("u", 0);
+        assertThat(delete("t").error()).isEqualTo(Errors.GROUP_ID_NOT_FOUND);
+        alter(Map.of(AT, ShareState.at(0), other, ShareState.at(3)));
+        beat("a", 0);
+        assertThat(alter(Map.of(AT, ShareState.at(9))).error()).isEqualTo(Errors.NON_EMPTY_GROUP);
+        assertThat(delete("t").error()).isEqualTo(Errors.NON_EMPTY_GROUP);
+        beat("a", -1);
+
+        assertThat(delete("t").offsets()).isEqualTo(Map.of(AT, startAt(0)));
+        driver.restart();
+        assertThat(driver.shard.shareOffsets().all("g")).isEqualTo(Map.of(other, startAt(3)));
+    }
+
+    @Test
+    void aChangeThatDoesNotFitStoresNothing() {
+        alter(Map.of(AT, ShareState.at(2)));
+        String name = "t".repeat(30_000);
+        Map<PartitionName, ShareState> many = IntStream.range(0, RecordSizes.COMMIT_BYTES_MAX / 30_000)
+                .boxed()
+                .collect(Collectors.toMap(number -> new PartitionName(name, number), number -> ShareState.at(5)));
+        assertThat(alter(many).error()).isEqualTo(Errors.INVALID_REQUEST);
+        driver.allowance = (bytes, existing) -> false;
+        assertThat(alter(Map.of(AT, ShareState.at(5), new PartitionName("t", 1), ShareState.at(5)))
+                        .error())
+                .isEqualTo(Errors.COORDINATOR_NOT_AVAILABLE);
+
+        assertThat(driver.shard.shareOffsets().all("g")).isEqualTo(Map.of(AT, startAt(2)));
+    }
+
+    @Test
+    void aLeaderGetsNoRecordsForADeletedGroupAndDoesNotReviveIt() {
+        assertThat(exchange(null, startAt(5))).isEqualTo(Map.of(AT, new ShareOffsets.Held(null, true)));
+        assertThat(driver.log).isEmpty();
     }
 }

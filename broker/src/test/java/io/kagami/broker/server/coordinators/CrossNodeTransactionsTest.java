@@ -19,6 +19,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.TopicPartition;
@@ -48,6 +49,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** A transaction whose coordinator and partitions are on different brokers. */
 class CrossNodeTransactionsTest {
@@ -109,10 +112,13 @@ class CrossNodeTransactionsTest {
 
     private static void respondToMarker(Sent sent, Errors error) {
         WritableTxnMarkerResult result = new WritableTxnMarkerResult().setProducerId(PRODUCER);
-        markerOf(sent).topics().forEach(topic -> result.topics()
-                .add(new WritableTxnMarkerTopicResult()
-                        .setName(topic.name())
-                        .setPartitions(List.of(new WritableTxnMarkerPartitionResult().setErrorCode(error.code())))));
+        markerOf(sent)
+                .topics()
+                .forEach(topic -> result.topics()
+                        .add(new WritableTxnMarkerTopicResult()
+                                .setName(topic.name())
+                                .setPartitions(
+                                        List.of(new WritableTxnMarkerPartitionResult().setErrorCode(error.code())))));
         sent.response().complete(new WriteTxnMarkersResponseData().setMarkers(List.of(result)));
     }
 
@@ -373,5 +379,108 @@ class CrossNodeTransactionsTest {
 
         world.fence(1);
         assertThat(get(commitOffset())).isEqualTo(Errors.NOT_COORDINATOR);
+    }
+
+    @Test
+    void aMarkerIsNotWrittenBelowTheMinimumIsr() {
+        Replica topic = world.createTopic("t", 1, 2);
+        topic.underMinIsr = true;
+
+        assertThat(get(abort("t", 0))).isEqualTo(Errors.NOT_ENOUGH_REPLICAS);
+        assertThat(topic.endOffset()).isZero();
+    }
+
+    @Test
+    void aMarkerWaitsForAPartitionWithoutALeader() {
+        world.createTopic(TxnTopic.NAME, 1);
+        world.createTopic("t", 2);
+        begin("t");
+        world.fence(2);
+        commit();
+        assertThat(state()).isEqualTo(TxnPhase.PREPARE_COMMIT);
+
+        world.unfence(2);
+        respondToMarker(world.nextSent(), Errors.NONE);
+        assertThat(state()).isEqualTo(TxnPhase.COMPLETE_COMMIT);
+    }
+
+    @Test
+    void aPartitionThatThisBrokerDoesNotKnowIsGivenUpOnlyOnCurrentMetadata() {
+        world.createTopic(TxnTopic.NAME, 1);
+        world.createTopic("t", 2);
+        begin("t");
+        world.deleteTopic("t");
+        commit();
+        failBarrier();
+        assertThat(state()).isEqualTo(TxnPhase.PREPARE_COMMIT);
+
+        world.passBarrier();
+        assertThat(state()).isEqualTo(TxnPhase.COMPLETE_COMMIT);
+    }
+
+    private void failBarrier() {
+        eventually(world.barriers::poll, Objects::nonNull).completeExceptionally(new IOException("no quorum"));
+    }
+
+    @Test
+    void aCoordinatorThatIsFencedButStillLeadsServesAgain() {
+        world.createTopic(TxnTopic.NAME, 1);
+        world.createTopic("t", 2);
+        begin("t");
+        commit();
+        respondToMarker(world.nextSent(), Errors.TRANSACTION_COORDINATOR_FENCED);
+        world.passBarrier();
+
+        assertThat(state()).isEqualTo(TxnPhase.COMPLETE_COMMIT);
+    }
+
+    @Test
+    void nothingIsAppendedWhileTheCoordinatorIsUnknownOrHasNoLeader() {
+        world.createTopic(TxnTopic.NAME, 2);
+        Replica topic = world.createTopic("t", 1);
+        world.fence(2);
+        assertThat(get(produce(topic, PRODUCE_VERIFIES))).isEqualTo(Errors.NOT_ENOUGH_REPLICAS);
+        world.unfence(2);
+        get(abort("t", 99));
+        CompletableFuture<Errors> late = produce(topic, PRODUCE_VERIFIES);
+        failBarrier();
+
+        assertThat(get(late)).isEqualTo(Errors.NOT_ENOUGH_REPLICAS);
+        assertThat(topic.endOffset()).as("only the marker").isEqualTo(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "12, PRODUCER_FENCED, INVALID_PRODUCER_EPOCH",
+        "12, CONCURRENT_TRANSACTIONS, CONCURRENT_TRANSACTIONS",
+        "11, CONCURRENT_TRANSACTIONS, NOT_ENOUGH_REPLICAS",
+        "11, TRANSACTION_ABORTABLE, TRANSACTION_ABORTABLE",
+        "10, TRANSACTION_ABORTABLE, INVALID_TXN_STATE",
+        "11, OPERATION_NOT_ATTEMPTED, NOT_ENOUGH_REPLICAS"
+    })
+    void aRefusedProducerAppendsNothingAndGetsACodeThatItKnows(int version, Errors refusal, Errors told) {
+        world.createTopic(TxnTopic.NAME, 2);
+        Replica topic = world.createTopic("t", 1);
+        CompletableFuture<Errors> produced = produce(topic, version);
+        Sent sent = world.nextSent();
+        assertThat(additionsOf(sent).get(0).verifyOnly()).isEqualTo(version < PRODUCE_ADDS);
+        respondToAddition(sent, refusal);
+
+        assertThat(get(produced)).isEqualTo(told);
+        assertThat(topic.endOffset()).isZero();
+    }
+
+    @Test
+    void aCoordinatorThatDeniesTheWholeRequestConfirmsNothing() {
+        world.createTopic(TxnTopic.NAME, 2);
+        Replica topic = world.createTopic("t", 1);
+        CompletableFuture<Errors> produced = produce(topic, PRODUCE_VERIFIES);
+        world.nextSent()
+                .response()
+                .complete(
+                        new AddPartitionsToTxnResponseData().setErrorCode(Errors.CLUSTER_AUTHORIZATION_FAILED.code()));
+
+        assertThat(get(produced)).isNotEqualTo(Errors.NONE);
+        assertThat(topic.endOffset()).isZero();
     }
 }

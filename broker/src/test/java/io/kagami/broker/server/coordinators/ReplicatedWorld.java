@@ -231,7 +231,7 @@ final class ReplicatedWorld implements AutoCloseable {
         apply(new ReplicationChange.BrokerFenced(broker, image.brokers().epoch(broker)));
     }
 
-    private void unfence(int broker) {
+    void unfence(int broker) {
         apply(new ReplicationChange.BrokerUnfenced(broker, image.brokers().epoch(broker)));
     }
 

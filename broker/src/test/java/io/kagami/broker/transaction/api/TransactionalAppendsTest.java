@@ -12,13 +12,17 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.InvalidTxnStateException;
 import org.apache.kafka.common.errors.OutOfOrderSequenceException;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class TransactionalAppendsTest {
     private static final short BEFORE_KIP_890 = 10;
@@ -98,14 +102,18 @@ class TransactionalAppendsTest {
     }
 
     /** As a client does that writes as since KIP-890 and ends its transactions as before. */
-    @Test
-    void aTransactionOfTheSameEpochGoesOnInSequence() {
+    @ParameterizedTest
+    @CsvSource({"7, 0, 1, true", "8, 0, 1, false", "7, 1, 1, false", "7, 0, 0, false"})
+    void aTransactionGoesOnInSequenceOnlyAfterABatchOfItsProducerAndEpoch(
+            long producerId, short epoch, int batches, boolean appended) {
         ProducerEntry.Batch last = new ProducerEntry.Batch(0, 0, 0, 1);
-        producers.add(new ProducerEntry(7, (short) 0, 0, 1, -1, List.of(last)));
+        producers.add(new ProducerEntry(producerId, epoch, 0, 1, -1, Collections.nCopies(batches, last)));
         CompletableFuture<Appended> next =
                 appends.append(partition, batch(1), "id", SINCE_KIP_890).toCompletableFuture();
         questions.remove().complete(null);
-        assertThat(next).isCompleted();
+
+        assertThat(next.state()).isEqualTo(appended ? Future.State.SUCCESS : Future.State.FAILED);
+        assertThat(log).hasSize(appended ? 1 : 0);
     }
 
     @Test

@@ -390,4 +390,42 @@ class TxnShardTest {
         assertThat(shard.onExpiry(1, nowMs).records()).hasSize(1);
         assertThat(shard.onExpiry(9, nowMs).records()).map(TxnRecord::id).containsExactlyInAnyOrder("a", "b");
     }
+
+    @Test
+    void aProducerIsToldThatItIsOverOnlyAfterACommitHasShownThatTheCoordinatorStillLeads() {
+        TxnAnswer who = init(-1, -1);
+        List<TxnOutcome> refusals = List.of(
+                shard.onAdd(1, new Producer("id", 8, (short) 0), Set.of(HERE), OLDER, nowMs),
+                shard.onAdd(1, new Producer("id", 7, (short) 1), Set.of(HERE), OLDER, nowMs),
+                shard.onEnd(1, producer(who), true, OLDER, -1, nowMs),
+                shard.onVerify(1, producer(who), HERE));
+
+        assertThat(refusals)
+                .allMatch(refusal ->
+                        refusal.records().size() == 1 && !apply(refusal).ok());
+        add(who, OLDER);
+        assertThat(shard.onVerify(1, producer(who), HERE).records()).isEmpty();
+    }
+
+    /** Clusters of early releases have given it out. */
+    @Test
+    void theProducerIdZeroIsFencedLikeAnyOther() {
+        assertThat(apply(shard.onInit(1, new Init("id", TIMEOUT_MS, -1, (short) -1), 0, nowMs)))
+                .isEqualTo(TxnAnswer.goOn(0, (short) 0));
+        assertThat(init(-1, -1)).isEqualTo(TxnAnswer.goOn(0, (short) 1));
+        assertThat(init(0, 0).error()).isEqualTo(Errors.PRODUCER_FENCED);
+
+        shard.replay(TxnRecord.of(shard.get("id").begun(7, (short) 1, Txn.NO_EPOCH, TIMEOUT_MS, nowMs)));
+        assertThat(init(0, 1).error()).isEqualTo(Errors.PRODUCER_FENCED);
+    }
+
+    @Test
+    void aFencedProducerDoesNotTakeTheAbortOfItsTransactionForItsOwn() {
+        TxnAnswer first = init(-1, -1);
+        add(first, OLDER);
+        init(-1, -1);
+        markersWritten();
+
+        assertThat(end(first, false, BUMPS).error()).isEqualTo(Errors.PRODUCER_FENCED);
+    }
 }

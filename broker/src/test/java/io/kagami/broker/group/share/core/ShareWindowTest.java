@@ -2,6 +2,7 @@ package io.kagami.broker.group.share.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.broker.core.group.GroupKey;
 import io.kagami.broker.core.group.GroupSettings;
 import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import io.kagami.mirror.sync.offsets.core.ShareState;
@@ -10,9 +11,14 @@ import io.kagami.mirror.sync.offsets.core.ShareState.Range;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ShareWindowTest {
     private static final ShareRules RULES =
@@ -154,5 +160,82 @@ class ShareWindowTest {
 
         assertThat(window.nextOffset(RULES)).isEqualTo(5);
         assertThat(acquire("b", 5, 9)).containsExactly("5-9x1");
+    }
+
+    @Test
+    void onlyItsHolderAcknowledgesARecordAndOnlyOnce() {
+        assertThat(acknowledge("a", 0, 0, Acknowledgement.Type.ACCEPT)).isEqualTo(Errors.INVALID_RECORD_STATE);
+        acquire("a", 0, 2);
+        acknowledge("a", 1, 1, Acknowledgement.Type.RELEASE);
+
+        assertThat(acknowledge("a", 1, 1, Acknowledgement.Type.ACCEPT)).isEqualTo(Errors.INVALID_RECORD_STATE);
+        assertThat(acknowledge("a", 2, 3, Acknowledgement.Type.ACCEPT)).isEqualTo(Errors.INVALID_REQUEST);
+        assertThat(window.release("b", RULES)).isFalse();
+        ShareRules unrenewable = ShareRules.of(GroupSettings.DEFAULT, Map.of(GroupKey.SHARE_RENEW.key(), "false"));
+        assertThat(window.acknowledge(
+                        "a", List.of(new Acknowledgement(0, 0, Acknowledgement.Type.RENEW)), unrenewable, 0))
+                .isEqualTo(Errors.INVALID_RECORD_STATE);
+    }
+
+    @Test
+    void aFailingRecordGoesOutAloneAndALimitIsNotExceeded() {
+        ShareWindow loaded = new ShareWindow(ShareState.of(
+                0,
+                List.of(
+                        new Range(0, 0, Delivery.AVAILABLE, 1),
+                        new Range(1, 1, Delivery.AVAILABLE, 2),
+                        new Range(2, 2, Delivery.AVAILABLE, 4)),
+                -1));
+        for (Acquisition into : List.of(new Acquisition("a", 0, 1, true), new Acquisition("b", 0, 500, false))) {
+            loaded.acquire(0, 2, into, RULES);
+            assertThat(into.ranges()).hasSize(1);
+        }
+        assertThat(loaded.nextOffset(RULES)).isEqualTo(2);
+    }
+
+    /** A batch is written first-last:types. */
+    @ParameterizedTest
+    @CsvSource({
+        "5-9:1, true, 5-9:ACCEPT",
+        "5-9:1/1/2/3/3 10-10:4, true, 5-6:ACCEPT 7-7:RELEASE 8-9:REJECT 10-10:RENEW",
+        "5-6:0/3, false, 5-5:GAP 6-6:REJECT",
+        "5-5:4, false,",
+        "5-5:5, true,",
+        "5-5:-1, true,",
+        "5-5:, true,",
+        "5-4:1, true,",
+        "5-7:1/1, true,",
+        "5-6:1/1/1, true,",
+        "5-9:1 8-10:1, true,"
+    })
+    void eachOffsetGetsItsOwnTypeAndAMalformedBatchNone(String batches, boolean mayRenew, String runs) {
+        List<Acknowledgement.Batch> parsed = Stream.of(batches.split(" "))
+                .map(batch -> batch.split("[-:]", 3))
+                .map(batch -> new Acknowledgement.Batch(
+                        Long.parseLong(batch[0]),
+                        Long.parseLong(batch[1]),
+                        Stream.of(batch[2].split("/"))
+                                .filter(type -> !type.isEmpty())
+                                .map(Byte::valueOf)
+                                .toList()))
+                .toList();
+
+        assertThat(Acknowledgement.parse(parsed, mayRenew)
+                        .map(all -> all.stream()
+                                .map(run -> run.first() + "-" + run.last() + ":" + run.type())
+                                .collect(Collectors.joining(" "))))
+                .isEqualTo(Optional.ofNullable(runs));
+    }
+
+    @Test
+    void aLimitOfRecordsAlsoStopsAtTheLimitOfLocksAndNeighboursKeepTheirOwnCounts() {
+        assertThat(acquire("a", 0, 119, 500, true)).containsExactly("0-99x1");
+        assertThat(window.nextOffset(RULES)).isEqualTo(ShareWindow.FULL);
+        assertThat(acquire("b", 100, 119)).isEmpty();
+        acknowledge("a", 0, 0, Acknowledgement.Type.RELEASE);
+        acquire("a", 0, 0);
+        window.release("a", RULES);
+
+        assertThat(acquire("b", 0, 1)).containsExactly("0-0x3", "1-1x2");
     }
 }
