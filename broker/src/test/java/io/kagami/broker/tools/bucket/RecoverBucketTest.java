@@ -1,6 +1,5 @@
 package io.kagami.broker.tools.bucket;
 
-import org.apache.kafka.common.internals.Topic;
 import static io.kagami.broker.tools.bucket.HandmadeBackup.START_MS;
 import static io.kagami.broker.tools.bucket.HandmadeBackup.batch;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -73,6 +72,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.resource.PatternType;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -714,7 +714,11 @@ class RecoverBucketTest {
     void aGroupIsNotMovedForAnOffsetThatALaterCommitHasReplaced() throws IOException {
         PartitionId groups = backup.topic(OffsetsTopic.NAME);
         backup.append(orders, batch(3, 1));
-        backup.append(groups, commit(inTransaction(PRODUCER, 0), 8), commit(new BatchBuilder(Codec.NONE), 1), marker(PRODUCER, 0, true));
+        backup.append(
+                groups,
+                commit(inTransaction(PRODUCER, 0), 8),
+                commit(new BatchBuilder(Codec.NONE), 1),
+                marker(PRODUCER, 0, true));
         backup.behind.put(orders, "BACKUP_BACKLOG");
         backup.point();
 
