@@ -655,20 +655,18 @@ public final class FileLogDirectory implements LogDirectory {
         long start = open ? ((SegmentedLog) old).recovery().startToWrite() : offsets.startOffset(name);
         if (old instanceof SegmentedLog failed) {
             failed.chain().markFirstSegmentAgain();
-        }
-        if (old instanceof SegmentedLog failed
-                && failed.fault().orElseThrow().isDamage()
-                && !failed.recovery().isCutting()) {
-            // No crash has torn this log, so everything up to its end was written.
-            LogLoader.Before before = new LogLoader.Before(false, point, start, offsets.unbrokenFrom(failed), 0);
-            failed.view().segments().all().forEach(failed.chain()::checkpoint);
-            new LogRescue(
-                            disk,
-                            directoryOf(name),
-                            before,
-                            failed.view().endOffset(),
-                            recoverySalvage(name, old.topicId()))
-                    .run();
+            if (failed.fault().orElseThrow().isDamage() && !failed.recovery().isCutting()) {
+                // No crash has torn this log, so everything up to its end was written.
+                LogLoader.Before before = new LogLoader.Before(false, point, start, offsets.unbrokenFrom(failed), 0);
+                failed.view().segments().all().forEach(failed.chain()::checkpoint);
+                new LogRescue(
+                                disk,
+                                directoryOf(name),
+                                before,
+                                failed.view().endOffset(),
+                                recoverySalvage(name, old.topicId()))
+                        .run();
+            }
         }
         SegmentedLog log = load(name, false, point, start, new LogStart.Load());
         long end = log.view().endOffset();

@@ -80,7 +80,9 @@ final class References {
             }
         };
         walkChunks(store, use.partition(), head.chunks().within(use.startOffset(), use.endOffset()), visitor);
-        walkTails(store, Map.of(use.partition(), head), visitor);
+        if (!found.contains(fault.key())) {
+            walkTails(store, Map.of(use.partition(), head), visitor);
+        }
         return found.contains(fault.key());
     }
 
