@@ -29,7 +29,7 @@ final class DirectoryReads {
     /** What a small read counts against its connection's limit. */
     static final int READ_BYTES_MIN = 16 << 10;
 
-    /** A connection whose indexes are on a hung disk blocks no more of the threads for cached reads. */
+    /** Reading an index can wait for the disk, so one connection must not occupy all threads for cached reads. */
     static final int CACHED_THREADS_PER_CONNECTION = 2;
 
     /**

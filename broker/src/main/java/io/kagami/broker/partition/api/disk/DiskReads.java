@@ -38,7 +38,7 @@ public final class DiskReads {
                 directory, absent -> open(pools.apply("log-cached", CACHED_THREADS), "log-read", FETCH_THREADS));
     }
 
-    /** No search counts as cached, which its caller's thread can tell. */
+    /** A search always goes to the disk's threads, so it needs none for cached reads. */
     DirectoryReads searches(Path directory) {
         return searches.computeIfAbsent(directory, absent -> open(Runnable::run, "log-search", SEARCH_THREADS));
     }
