@@ -3,6 +3,7 @@ package io.kagami.mirror;
 import io.kagami.mirror.config.EngineOptions;
 import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.config.MirrorKey;
+import io.kagami.mirror.config.Policy;
 import io.kagami.mirror.config.Settings;
 import io.kagami.mirror.copy.align.core.CopyBack;
 import io.kagami.mirror.copy.start.core.StartOffsets;
@@ -179,9 +180,8 @@ public sealed class MirrorContext permits LeaderContext {
         return settings.frozenAt().isPresent();
     }
 
-    /** Whether this node only relays topics, and drops their records once the target has them. */
-    public boolean isBuffer() {
-        return options().bufferBytes() > 0;
+    public Policy policy() {
+        return Policy.of(options());
     }
 
     public boolean isRelayed(String topic) {
@@ -195,7 +195,7 @@ public sealed class MirrorContext permits LeaderContext {
 
     /** The lowest offset that a group may need outside this cluster, whose log start offset must then not raise it. */
     public long relayedFrom(String topic, int partition) {
-        if (isBuffer()) {
+        if (policy().push().dropsRecords()) {
             return 0;
         }
         return pushes().find(topic)

@@ -3,7 +3,7 @@ package io.kagami.mirror.loop;
 import io.kagami.protocol.status.Notice;
 
 /** Ends a {@link Flow} with a cause that no retry removes. */
-public final class Halt extends RuntimeException {
+public class Halt extends RuntimeException {
     private static final long serialVersionUID = 1L;
     private final transient Notice notice;
 

@@ -35,6 +35,11 @@ public final class Runner<S> {
         this.state = first;
     }
 
+    /** For steps that check themselves whether their operation has ended, because the run must not end while one of them is under way. */
+    public Runner(MirrorExecutor loop, Steps<S> steps, S first) {
+        this(loop, () -> false, steps, first);
+    }
+
     /** The last decision. */
     public S state() {
         return state;

@@ -124,7 +124,7 @@ class LifecycleMutantsTest extends MutantSuite {
                     edit("mirror/sync/configs/core/SourceRetention", "ms < 0 ?", "true ?")),
             adviceMutant(
                     "the advice for a push replaces the topic of another source",
-                    edit("mirror/push/coordinator/PushPlan", "&& (unproven || recreates)", "&& false")),
+                    edit("mirror/push/coordinator/TopicChoice", "&& (unproven || recreates())", "&& false")),
             adviceMutant(
                     "the advice to end a hold starts a policy that the source has dropped",
                     edit(

@@ -31,7 +31,10 @@ class PushMutantsTest extends MutantSuite {
                     "a handover does not compare",
                     Invariant.IDENTICAL_PUSH,
                     PushTest::handOverChangedRecord,
-                    Mutant.edit("mirror/push/leader/PartitionPush", "Math.min(confirmed, firstOffset())", "confirmed"),
+                    Mutant.edit(
+                            "mirror/push/leader/PartitionPush",
+                            "comparedTo(firstOffset())",
+                            "comparedTo(Long.MAX_VALUE)"),
                     Mutant.edit("mirror/push/leader/TargetCheck", "before.difference() != null", "false")),
             mutant(
                     "a handover accepts a target that has become shorter",

@@ -3,8 +3,10 @@ package io.kagami.sim.undo;
 import static io.kagami.sim.mirror.Operator.ok;
 import static io.kagami.sim.mirror.TargetWorld.TOPIC;
 import static io.kagami.sim.mirror.TargetWorld.codes;
+import static io.kagami.sim.mirror.TargetWorld.refusal;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.MirrorMessages.DescribeMirrorOperationsRequest;
 import io.kagami.protocol.MirrorMessages.DescribeMirrorOperationsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
@@ -19,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 
 /** What an operator sees while an undo starts over, or a new coordinator continues it. */
@@ -78,6 +81,35 @@ class UndoRestartTest {
 
             assertThat(codes(ok(response))).startsWith(StatusCode.UNDONE);
             assertThat(steps).isNotEmpty().noneMatch(step -> step.text().contains("producers are writing"));
+        });
+    }
+
+    private static BooleanSupplier after(UndoWorld world, long ms) {
+        long atMs = world.mirror.nowMs() + ms;
+        return () -> world.mirror.nowMs() >= atMs;
+    }
+
+    @Test
+    void aPauseCancelsAnUndoThatStillWaits() {
+        UndoWorld.simulate(1, world -> {
+            MirrorTopicsRequest request = deleteAndRequest(world);
+            MirrorResponse response =
+                    world.runDespite(request, after(world, 2_000), () -> ok(world.mirror.operator.pause(TOPIC)));
+            assertThat(refusal(response)).containsExactly(StatusCode.UNDO_NOT_BEGUN);
+            assertThat(world.mirror.topic(TOPIC).role().isPaused()).isTrue();
+            assertThat(world.source.topics).doesNotContainKey(TOPIC);
+        });
+    }
+
+    @Test
+    void aRepeatedCommandJoinsTheRunningUndoAndAnotherOneIsRefused() {
+        UndoWorld.simulate(1, world -> {
+            MirrorTopicsRequest request = deleteAndRequest(world);
+            ok(world.runDespite(request, after(world, 1_000), () -> {
+                assertThat(refusal(world.undo(world.mirror.nowMs()))).containsExactly(StatusCode.UNDO_RUNNING);
+                assertThat(codes(ok(world.undo(null, Permit.DRY_RUN)))).containsExactly(StatusCode.UNDO_STEP);
+                assertThat(codes(ok(world.undo()))).startsWith(StatusCode.UNDONE);
+            }));
         });
     }
 

@@ -227,7 +227,8 @@ public final class Alignment {
     private boolean needsReset(PartitionAlignment part, Position at) {
         return !at.isEmpty()
                 || (at.endOffset() > 0
-                        && (mirror.isBuffer() || !mirror.leftOut(part.id()).isEmpty()));
+                        && (mirror.policy().push().dropsRecords()
+                                || !mirror.leftOut(part.id()).isEmpty()));
     }
 
     /** Whether the log is still as it was created, in a topic that does not start at the earliest offset. */

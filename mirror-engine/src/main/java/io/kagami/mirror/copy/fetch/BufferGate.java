@@ -53,7 +53,7 @@ final class BufferGate {
     }
 
     void checkSoon() {
-        if (timer == null && mirror.isBuffer()) {
+        if (timer == null && mirror.policy().copy().boundsLogs()) {
             timer = mirror.executor().after(Math.max(CHECK_MS, parts.size() / PARTITIONS_PER_MS), this::check);
         }
     }

@@ -142,7 +142,7 @@ final class CompactionWatch {
 
     /** The keys that a buffer has dropped are on the target. */
     private boolean isRelayedAlready(PartitionFetch part, Position at) {
-        return mirror.isBuffer() && at.startOffset() > Math.max(0, part.sourceStart());
+        return mirror.policy().push().dropsRecords() && at.startOffset() > Math.max(0, part.sourceStart());
     }
 
     private long retentionMs(PartitionFetch part) {

@@ -25,8 +25,10 @@ final class TransactionWatch {
 
     /** @param batches whole and valid */
     void onBatches(ByteBuffer batches) {
-        // A buffer never fails over.
-        if (seen || mirror.settings().isTransactional() || mirror.isBuffer()) {
+        // Only a failover needs to know.
+        if (seen
+                || mirror.settings().isTransactional()
+                || !mirror.policy().drain().stopsTopics()) {
             return;
         }
         for (int at = batches.position(); at < batches.limit(); at += BatchHeader.sizeInBytes(batches, at)) {

@@ -142,8 +142,9 @@ public final class Discovery {
     private CompletableFuture<ClusterMetadata> readTopics() {
         List<String> expected = names();
         expected.addAll(mirror.config().includedNames());
-        boolean lists =
-                needsListing() || (!mirror.isBuffer() && mirror.executor().elapsedMs() >= listAtMs);
+        boolean lists = needsListing()
+                || (mirror.policy().copy().watchesOtherTopics()
+                        && mirror.executor().elapsedMs() >= listAtMs);
         return Stages.branch(
                 lists ? source.allTopics(expected) : source.metadata(expected),
                 metadata -> {

@@ -60,9 +60,8 @@ public record LaterTopics(MirrorContext mirror) {
                 : notice.with("others", exclude.isEmpty() ? null : exclude);
     }
 
-    /** A move selects its topics itself. */
     private boolean isStorable() {
-        return !mirror.isBuffer() && mirror.cluster().supports(Feature.FORMAT_11);
+        return mirror.policy().copy().watchesOtherTopics() && mirror.cluster().supports(Feature.FORMAT_11);
     }
 
     private Stream<String> mirrored() {

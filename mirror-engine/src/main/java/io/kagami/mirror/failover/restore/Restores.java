@@ -127,7 +127,7 @@ public final class Restores implements Steps<Restores.Next> {
     }
 
     private Optional<RefillProgress> behind(LocalTopic topic, StatusSnapshot statuses) {
-        if (mirror.isBuffer()) {
+        if (mirror.policy().copy().boundsLogs()) {
             // Its logs cannot catch up before they are pushed, which the mark prevents.
             return statuses.of(topic.name()).stream()
                             .allMatch(part -> part.phase() == Phase.MIRRORING && !part.awaitsRecover(topic))

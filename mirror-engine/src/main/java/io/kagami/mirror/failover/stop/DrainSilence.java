@@ -20,12 +20,12 @@ import java.util.concurrent.CompletableFuture;
 /** Watches the source's producers for a drain or its dry run. Used on the mirror's loop only. */
 final class DrainSilence {
     private final SourceUse use;
-    /** A move has watched the source before it drains, and reads it again after its handover. */
+    /** Whether the silence is proven elsewhere. */
     private final boolean proven;
 
     DrainSilence(MirrorContext mirror, SourceCluster source) {
         this.use = new SourceUse(mirror, source, Drain.STILL_MS);
-        this.proven = mirror.isBuffer();
+        this.proven = !mirror.policy().drain().provesSilence();
     }
 
     /** A topic with an unknown end offset has another obstacle, and so has one with an open transaction. */

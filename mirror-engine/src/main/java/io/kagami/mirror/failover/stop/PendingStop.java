@@ -228,7 +228,7 @@ final class PendingStop {
 
     /** @param pair null for a forced failover */
     private Notice failoverRefusal(LocalTopic topic, ActivePair pair) {
-        if (mirror.isBuffer()) {
+        if (!mirror.policy().drain().stopsTopics()) {
             return StatusCode.NOT_ON_BUFFER.of("action", "serve clients after a failover");
         }
         return pair == null ? null : pair.refusal(topic).orElse(null);
@@ -301,7 +301,9 @@ final class PendingStop {
 
     private Optional<Notice> registryNotice(LocalTopic topic) {
         boolean drained = topic.role().isStopped() ? topic.role().wasDrained() : options.drains();
-        return drained && !mirror.isBuffer() ? RegistryNotices.afterDrain(mirror, topic) : Optional.empty();
+        return drained && mirror.policy().drain().stopsTopics()
+                ? RegistryNotices.afterDrain(mirror, topic)
+                : Optional.empty();
     }
 
     /** An unreadable ledger is only a warning. */

@@ -36,7 +36,7 @@ record StopResults(MirrorContext mirror, Receipts receipts, PendingStop stop) {
         result.refused().keySet().forEach(topic -> stop.add(notDrained(topic, seconds, result)));
         stop.warnOfUnmirrored(result.sourceTopics());
         ForwardReport.unconfirmed(result.forwards(), result.drained()).forEach(stop.operation()::warn);
-        if (!mirror.isBuffer()) {
+        if (mirror.policy().drain().stopsTopics()) {
             result.drained()
                     .forEach(topic -> deletedEarlier(topic, result.statuses()).ifPresent(stop::warn));
         }

@@ -205,7 +205,7 @@ final class StopRun implements Steps<StopState> {
                 .thenCompose(result -> stop.readLedger(mirror.ledger().refreshCount(mirror.name()), null)
                         .thenCompose(counted -> {
                             results.addDrain(result);
-                            if (mirror.isBuffer()) {
+                            if (!mirror.policy().drain().stopsTopics()) {
                                 // Without a stop, the relay can continue if the handover fails.
                                 result.drained().forEach(topic -> stop.add(TopicResults.ok(topic)));
                                 return record(List.of());

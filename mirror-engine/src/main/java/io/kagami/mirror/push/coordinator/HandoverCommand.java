@@ -228,7 +228,10 @@ final class HandoverCommand implements Runnable {
                 .each(
                         open,
                         1,
-                        topic -> !refusals.isEmpty() || operation.isResumed() || mirror.isFrozen() || mirror.isBuffer()
+                        topic -> !refusals.isEmpty()
+                                        || operation.isResumed()
+                                        || mirror.isFrozen()
+                                        || !mirror.policy().push().mirrorsBack()
                                 ? completedFuture(null)
                                 : new HandoverEnd(peers, topic)
                                         .retainAhead(() -> operation.advance(State.CHECKING, 0, notices.size()))
@@ -314,7 +317,7 @@ final class HandoverCommand implements Runnable {
     private void noteOlderRecords(String topic, List<PushStatus> statuses) {
         List<String> partitions = statuses.stream()
                 .map(PushStatus::description)
-                .filter(part -> !mirror.isBuffer()
+                .filter(part -> !mirror.policy().push().dropsRecords()
                         && part.sourceStartOffset() >= 0
                         && part.sourceStartOffset() < part.destinationStartOffset())
                 .map(part -> part.partition() + " (below offset " + part.destinationStartOffset() + ")")

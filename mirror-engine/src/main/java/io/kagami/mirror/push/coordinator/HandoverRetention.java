@@ -92,9 +92,9 @@ record HandoverRetention(PushPeers peers, Operation operation, PushedTopic topic
                 : topic.partitions().stream()
                         .filter(id -> traces(id).inflate(limit.getAsLong()) || hasUncountedMarkers(id))
                         .toList();
-        // A buffer's plan has seen only the start of each log.
+        // The plan has seen only the start of a bounded log.
         List<MirrorPartition> crowded = topic.partitions().stream()
-                .filter(id -> peers.mirror().isBuffer()
+                .filter(id -> peers.mirror().policy().copy().boundsLogs()
                         && topic.push().target().sealBytes() > 0
                         && last.isCompacted()
                         && traces(id).inflate(last.segmentBytes()))

@@ -203,9 +203,9 @@ final class HandoverRun implements Steps<HandoverState> {
                 .thenCompose(all -> requireNoLag(topics));
     }
 
-    /** The topics of a buffer are still mirrored, so a producer on the source can have added records. */
+    /** Topics that are never stopped are still mirrored, so a producer on the source can have added records. */
     private CompletableFuture<Void> requireNoLag(List<PushedTopic> topics) {
-        return peers.statuses(peers.mirror().isBuffer() ? topics : List.of(), false)
+        return peers.statuses(peers.mirror().policy().drain().stopsTopics() ? List.of() : topics, false)
                 .thenAccept(statuses -> {
                     if (statuses.stream()
                             .anyMatch(status -> status.description().lag() != 0)) {

@@ -1,7 +1,5 @@
 package io.kagami.mirror.push.coordinator;
 
-import io.kagami.mirror.TopicOrigins;
-import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.push.coordinator.TargetTopics.Template;
 import io.kagami.mirror.push.coordinator.TargetTopics.Topic;
@@ -14,23 +12,34 @@ import io.kagami.mirror.sync.configs.core.SourceReplicas;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
  * Decides the replicas and overrides of a topic that a push creates in place of none, or of one that a client has created. Kafka's defaults are one
- * replica and no minimum ISR, so a topic that returns to its source gets what it had there. Used on the mirror's loop only.
+ * replica and no minimum ISR, so a topic that returns to its source gets what it had there. It does no I/O.
+ *
+ * @param returns whether the topic was mirrored from the target
+ * @param localReplicas this cluster's replication factor
  */
-record NewTopicPlan(PushPeers peers, LocalTopic local, DestinationConfigs own, Topic target, boolean undo) {
-
-    /** Whether the topic was mirrored from the target. */
-    private boolean returns() {
-        return undo
+record NewTopicPlan(
+        LocalTopic local, DestinationConfigs own, Topic target, boolean undo, boolean returns, int localReplicas) {
+    static NewTopicPlan of(PushPeers peers, LocalTopic local, DestinationConfigs own, Topic target, boolean undo) {
+        boolean returns = undo
                 || (local.mirror() != null
                         && !local.role().isMirrored()
-                        && !new TopicOrigins(
-                                        peers.mirror().cluster(),
-                                        peers.client().cluster().pinned())
-                                .isOtherSource(local.mirror()));
+                        && !peers.origins().isOtherSource(local.mirror()));
+        return new NewTopicPlan(
+                local, own, target, undo, returns, peers.mirror().cluster().replicationFactor());
+    }
+
+    /** Names a source that has too few brokers for the replicas that the topic had there. */
+    Optional<Notice> refusal() {
+        int brokers = target.brokers().size();
+        int former = SourceReplicas.of(own).orElse(0);
+        return returns && former > brokers
+                ? Optional.of(StatusCode.PUSH_TOO_FEW_BROKERS.of("replicas", former, "brokers", brokers))
+                : Optional.empty();
     }
 
     /** Whether the target has another topic in place of the mirrored one. */
@@ -38,10 +47,7 @@ record NewTopicPlan(PushPeers peers, LocalTopic local, DestinationConfigs own, T
         return returns() && target.exists() && !target.id().equals(local.sourceTopicId());
     }
 
-    /**
-     * @param given the target's defaults, or what its present topic has
-     * @throws Halt if the source has too few brokers
-     */
+    /** @param given the target's defaults, or what its present topic has */
     Template from(Template given) {
         int replicas = replicas(given.replicas());
         FinalConfigs last =
@@ -72,12 +78,10 @@ record NewTopicPlan(PushPeers peers, LocalTopic local, DestinationConfigs own, T
     private int replicas(int given) {
         int brokers = target.brokers().size();
         OptionalInt former = SourceReplicas.of(own());
-        if (returns() && former.orElse(0) > brokers) {
-            throw new Halt(StatusCode.PUSH_TOO_FEW_BROKERS.of("replicas", former.getAsInt(), "brokers", brokers));
-        } else if (undo && former.isPresent()) {
+        if (undo && former.isPresent()) {
             return former.getAsInt();
         }
-        int wanted = Math.max(peers.mirror().cluster().replicationFactor(), former.orElse(1));
+        int wanted = Math.max(localReplicas, former.orElse(1));
         return Math.max(Math.max(given, Math.min(wanted, brokers)), MinIsr.replicasFor(wantedMinIsr(), brokers));
     }
 

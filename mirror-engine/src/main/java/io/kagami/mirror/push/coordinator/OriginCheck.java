@@ -2,7 +2,6 @@ package io.kagami.mirror.push.coordinator;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.kagami.mirror.TopicOrigins;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.protocol.status.Consequence;
 import io.kagami.protocol.status.Notice;
@@ -18,21 +17,13 @@ import org.apache.kafka.common.Uuid;
  * @param named whether the command names the topic, instead of selecting it by a pattern
  */
 record OriginCheck(PushPeers peers, LocalTopic local, boolean named) {
-    private TopicOrigins origins() {
-        return new TopicOrigins(peers.mirror().cluster(), targetClusterId());
-    }
-
-    private String targetClusterId() {
-        return peers.client().cluster().pinned();
-    }
-
     /** Names the origin of another source's topic. */
     Optional<Notice> notice() {
-        return origins().isOtherSource(local.mirror()) ? Optional.of(origin()) : Optional.empty();
+        return peers.origins().isOtherSource(local.mirror()) ? Optional.of(origin()) : Optional.empty();
     }
 
     private Notice origin() {
-        return StatusCode.PUSH_ORIGIN.of("origin", origins().describe(local));
+        return StatusCode.PUSH_ORIGIN.of("origin", peers.origins().describe(local));
     }
 
     /**
@@ -50,21 +41,22 @@ record OriginCheck(PushPeers peers, LocalTopic local, boolean named) {
                     peers.mirror().cluster().localCreationIndex(local.name()).isEmpty();
             return Optional.of(
                     !named || (blocked && mirrored)
-                            ? StatusCode.PUSH_OTHER_TOPIC.of("origin", origins().describe(local))
+                            ? StatusCode.PUSH_OTHER_TOPIC.of(
+                                    "origin", peers.origins().describe(local))
                             : Consequence.LOSES.mark(origin()));
         });
     }
 
     private CompletableFuture<Boolean> belongsToTarget(Uuid targetTopicId) {
         if (targetTopicId.equals(local.topicId())
-                || origins().isCopyOf(local, targetTopicId)
+                || peers.origins().isCopyOf(local, targetTopicId)
                 || peers.mirror().pushed(local.name()).isPresent()) {
             return completedFuture(true);
         }
         return peers.mirror().cluster().localCreationIndex(local.name()).isPresent()
-                ? completedFuture(origins().isCreatedAfterFailover(local))
+                ? completedFuture(peers.origins().isCreatedAfterFailover(local))
                 : peers.flow()
-                        .on(peers.mirror().lastStop(targetClusterId(), local))
+                        .on(peers.mirror().lastStop(peers.client().cluster().pinned(), local))
                         .thenApply(Optional::isPresent);
     }
 }

@@ -43,7 +43,6 @@ final class PushCommand implements Runnable {
     private final PushStages stages;
     private final Operation operation;
     private final TopicRequest request;
-    private final Set<String> unnamed;
     private final Function<String, CompletableFuture<SavedTarget>> undos;
     private final TargetAccess access;
     private int done;
@@ -60,7 +59,6 @@ final class PushCommand implements Runnable {
         this.stages = stages;
         this.operation = operation;
         this.request = operation.request().selection();
-        this.unnamed = operation.request().unnamedTopics();
         this.access = new TargetAccess(peers, request.topics());
     }
 
@@ -224,15 +222,14 @@ final class PushCommand implements Runnable {
         } else if (rule != null) {
             // The mirror would not copy it back after the handover.
             throw new Halt(StatusCode.EXCLUDED_BY_RULE.of("rule", rule));
-        } else if (mirror.isBuffer() && request.permits().contains(Permit.RECREATE)) {
+        } else if (mirror.policy().push().dropsRecords() && request.permits().contains(Permit.RECREATE)) {
             throw new Halt(StatusCode.NOT_ON_BUFFER.of("action", "push a topic again from its start"));
         }
         requireNoEarlierStart(local.name());
         return (request.permits().contains(Permit.UNDO)
                         ? undos.apply(local.name())
                         : requireProtection(local).thenApply(allowed -> SavedTarget.NONE))
-                .thenCompose(
-                        saved -> new PushStart(peers, operation, local, !unnamed.contains(local.name()), saved).run());
+                .thenCompose(saved -> new PushStart(peers, operation, local, saved).start());
     }
 
     /** Another mirror's operation may have deleted its target's topic, and must not lose the topic before it has stored its push. */

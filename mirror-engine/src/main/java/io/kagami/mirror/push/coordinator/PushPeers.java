@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.TopicOrigins;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.failover.tail.Tails;
@@ -109,6 +110,11 @@ record PushPeers(
 
     TargetTopics topics() {
         return new TargetTopics(client);
+    }
+
+    /** Tells the target from the other sources of this cluster. */
+    TopicOrigins origins() {
+        return new TopicOrigins(mirror.cluster(), client.cluster().pinned());
     }
 
     DestinationConfigs localConfigs(String topic) {

@@ -100,9 +100,9 @@ final class PushStages {
         }
     }
 
-    /** Neither a frozen cluster nor a buffer mirrors a topic back. */
+    /** A frozen cluster mirrors a topic back only after its take-over. */
     private boolean keepsHandedOver() {
-        return peers.mirror().isFrozen() || peers.mirror().isBuffer();
+        return peers.mirror().isFrozen() || !peers.mirror().policy().push().mirrorsBack();
     }
 
     /** Whether the handover is complete, although the topic is not mirrored again. */
@@ -210,10 +210,12 @@ final class PushStages {
         return unlessDeleted(topic, found -> apply(topic, found, configs -> afterPush(topic, configs)));
     }
 
-    /** A move may have finished in another directory, whose final configs this one would take for those of its own interrupted handover. */
+    /** Without an override of the push, the final configs are taken for those of its own interrupted handover, if nobody else can have set them. */
     private Map<String, String> afterPush(PushedTopic topic, TargetConfigs configs) {
         ConfigChanges changes = peers.configChanges(topic);
-        return peers.mirror().isBuffer() && !changes.hasPushOverride(configs) ? Map.of() : changes.afterPush(configs);
+        return peers.mirror().policy().push().ownsFinalConfigs() || changes.hasPushOverride(configs)
+                ? changes.afterPush(configs)
+                : Map.of();
     }
 
     /** A topic that no broker has any more has no configs to change, and its partitions' leaders fail the push. One broker alone may have outdated metadata. */
@@ -319,13 +321,13 @@ final class PushStages {
                 : verdict;
     }
 
-    /** A buffer hands a topic over while it is mirrored. The role of a mirrored topic does not show a push that is off. */
+    /** A topic that is never stopped is handed over while it is mirrored. The role of a mirrored topic does not show a push that is off. */
     private Verdict decide(LocalTopic topic, Command command) {
         MirrorContext mirror = peers.mirror();
         if (command == Command.PUSH_OFF && !topic.role().isPushed() && mirror.hasPushed(topic.name())) {
             return new Verdict(Verdict.Outcome.UNCHANGED, null);
         }
-        boolean unstopped = mirror.isBuffer() && command == Command.HANDOVER;
+        boolean unstopped = !mirror.policy().drain().stopsTopics() && command == Command.HANDOVER;
         return RoleRules.decide(unstopped ? topic.role().forPusher() : topic.role(), command, mirror.name());
     }
 

@@ -205,7 +205,7 @@ public final class Pushes {
                     .map(topic -> new MirrorTopicDescription(
                             topic.name(),
                             topic.topicId(),
-                            (peers.mirror().isBuffer() && stages.isKept(topic.name())
+                            (!peers.mirror().policy().push().mirrorsBack() && stages.isKept(topic.name())
                                             ? PushState.HANDED_OVER
                                             : topic.push().state())
                                     .name(),

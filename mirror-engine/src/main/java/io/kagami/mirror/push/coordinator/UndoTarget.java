@@ -153,9 +153,13 @@ public final class UndoTarget {
 
     /** What the source's topic has before the push changes its configs. Throws a {@link Halt} if the source has too few brokers. */
     private Template template(TopicCopy copy, State state) {
-        NewTopicPlan plan = new NewTopicPlan(peers, copy.topic(), configsOf(copy), state.topic(), true);
+        NewTopicPlan plan = NewTopicPlan.of(peers, copy.topic(), configsOf(copy), state.topic(), true);
         Template present = new Template(state.topic().replicas(), state.configs());
-        return !state.topic().exists() || plan.isReplaced() ? plan.from(present) : present;
+        if (state.topic().exists() && !plan.isReplaced()) {
+            return present;
+        }
+        refuse(plan.refusal());
+        return plan.from(present);
     }
 
     /** Says with which replicas and overrides a deleted or recreated topic returns. */
@@ -168,7 +172,8 @@ public final class UndoTarget {
         Template template = template(copy, state);
         Map<String, String> lasting = new TreeMap<>(template.configs().overrides());
         lasting.keySet().removeAll(changes(copy, state).keySet());
-        return new NewTopicPlan(peers, copy.topic(), configsOf(copy), state.topic(), true).notice(template, lasting);
+        return NewTopicPlan.of(peers, copy.topic(), configsOf(copy), state.topic(), true)
+                .notice(template, lasting);
     }
 
     private static void refuse(Optional<Notice> cause) {

@@ -3,7 +3,6 @@ package io.kagami.mirror.push.core;
 import io.kagami.mirror.sync.configs.core.DestinationConfigs;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.PushState;
-import io.kagami.protocol.status.Remedy;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -30,6 +29,16 @@ public record Push(
         Target target,
         List<PushProgress> partitions,
         TargetMemory memory) {
+    /** Only earlier releases have stored the first of these. */
+    private static final Set<StatusCode> DIVERGENCES = Set.of(
+            StatusCode.PUSH_TOO_SPARSE,
+            StatusCode.PUSH_DIFFERS,
+            StatusCode.PUSH_FOREIGN_WRITE,
+            StatusCode.PUSH_UNVERIFIABLE,
+            StatusCode.PUSH_TARGET_REPLACED,
+            StatusCode.PUSH_HISTORY_MISSING,
+            StatusCode.PUSH_TOMBSTONES_GONE);
+
     /** The names are stored. */
     public enum Stage {
         /** The coordinator sets the target's configs. */
@@ -137,22 +146,26 @@ public record Push(
 
     /** The failure of the first partition that has one. */
     public Optional<Notice> failure() {
-        return failures().findFirst();
+        return failures("").findFirst();
+    }
+
+    /** As {@link #failure}, for a message about several topics. */
+    public Optional<Notice> failureOf(String topic) {
+        return failures(" of " + topic).findFirst();
     }
 
     /** The first failure that a new topic on the target can repair, and a recover on the same leader cannot. */
     public Optional<Notice> divergence() {
-        return failures()
-                .filter(cause -> cause.is(StatusCode.PUSH_TOO_SPARSE)
-                        || cause.is(StatusCode.PUSH_UNVERIFIABLE)
-                        || cause.remedy().equals(Optional.of(Remedy.RECREATE_TARGET)))
+        return failures("")
+                .filter(cause -> DIVERGENCES.stream().anyMatch(cause::is))
                 .findFirst();
     }
 
-    private Stream<Notice> failures() {
+    private Stream<Notice> failures(String suffix) {
         return IntStream.range(0, partitions.size())
                 .filter(number -> partitions.get(number).failure() != null)
-                .mapToObj(number -> partitions.get(number).failure().with(Notice.SUBJECTS, "partition " + number));
+                .mapToObj(number ->
+                        partitions.get(number).failure().with(Notice.SUBJECTS, "partition " + number + suffix));
     }
 
     public Push with(List<PushProgress> changed) {

@@ -52,7 +52,9 @@ final class BufferDrops {
      * @param complete whether nothing more can be pushed or compared now
      */
     boolean areDue(long comparedOffset, boolean complete) {
-        LeaderLog log = mirror.isBuffer() && !dropping ? mirror.pushes().log(id).orElse(null) : null;
+        LeaderLog log = mirror.policy().push().dropsRecords() && !dropping
+                ? mirror.pushes().log(id).orElse(null)
+                : null;
         if (log == null || comparedOffset <= log.view().startOffset()) {
             return false;
         }
@@ -74,7 +76,7 @@ final class BufferDrops {
 
     /** The log start offset is durable, so it tells a successor what was compared, unless the source's deletions explain it. */
     long droppedOffset(LeaderLog log) {
-        boolean dropped = mirror.isBuffer()
+        boolean dropped = mirror.policy().push().dropsRecords()
                 && log.deletedOffset() >= 0
                 && log.deletedOffset() < log.view().startOffset();
         return dropped ? log.view().startOffset() : 0;

@@ -222,7 +222,7 @@ final class CleanedRange {
     /** A buffer that has dropped all that it may push, and is still full, cannot look further. Other logs may fill it, so it first fetches a minimum. */
     private boolean isStuck(LeaderLog log, long confirmed) {
         LeaderContext mirror = context.mirror();
-        if (!mirror.isBuffer()
+        if (!mirror.policy().copy().boundsLogs()
                 || (found.gap() != null && confirmed < padding().firstOffset())
                 || !mirror.buffer().isWaiting(id)) {
             return false;

@@ -3,16 +3,15 @@ package io.kagami.mirror.push.leader;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.Completeness;
 import io.kagami.mirror.core.PartitionName;
-import io.kagami.mirror.core.RetryPolicy;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.meters.LagMeters;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
 import io.kagami.mirror.ports.MirrorPartition;
-import io.kagami.mirror.ports.SyncedOffsets;
+import io.kagami.mirror.push.core.Divergence;
+import io.kagami.mirror.push.core.LeaderProgress;
 import io.kagami.mirror.push.core.Push;
 import io.kagami.mirror.push.core.PushConfigs;
 import io.kagami.mirror.push.core.PushProgress;
@@ -28,23 +27,38 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.spi.LoggingEventBuilder;
 
 /**
- * One pushed partition, for as long as this node leads it. Each round checks the target's log, takes a generation and writes until an error or a
- * command ends it. Used on the mirror's loop only.
+ * One pushed partition, for as long as this node leads it. Kafka has no conditional append, so after any error the leader no longer knows where the target's
+ * log ends. It therefore works in rounds, each of which passes through the {@link Phase}s in order, until an error or a command ends it. Used on the mirror's
+ * loop only.
  */
 final class PartitionPush {
-
     private static final Logger LOG = LoggerFactory.getLogger(PartitionPush.class);
-    private static final long RETRY_INITIAL_MS = 100;
-    private static final long RETRY_MAX_MS = 5_000;
     private static final long COMPARE_MS = 10_000;
 
-    /** A crash forgets at most so many bytes of markers. */
-    private static final long UNSTORED_BYTES_MAX = 16 << 10;
+    private sealed interface Phase {}
+
+    /** No round is running. It waits for its {@link PushPauses}, stores a failure, or releases the partition. */
+    private record Waiting() implements Phase {}
+
+    private sealed interface Round extends Phase {
+        /** The {@link Push#index} at which it began. */
+        long index();
+    }
+
+    /** Reads the target's log, which must be at rest. */
+    private record Reading(long index) implements Round {}
+
+    /** Compares what is not confirmed, stores a new generation, and makes sure that the target's log has not moved meanwhile. */
+    private record Checking(long index, PartitionSweep sweep) implements Round {}
+
+    /** Sends the log, compares it when that is due, and takes part in sweeps. */
+    private record Writing(long index, PartitionSweep sweep, PushWriter writer) implements Round {}
 
     private final PushContext context;
     private final MirrorExecutor loop;
@@ -52,46 +66,29 @@ final class PartitionPush {
     private final int electedEpoch;
     private final TargetCheck check;
     private final ProgressStore store;
+    private final PushPauses pauses;
     private final PushLag lag;
     private final SourceDeletions deletions;
     private final BufferDrops drops;
+
+    private Phase phase = new Waiting();
     private Push push;
+    private LeaderProgress reached;
 
-    /** The last read of the target's log; null before the first. */
-    private TargetLog seen;
+    /** The target's log start offset at the last read, or -1. */
+    private long targetStart = -1;
 
-    private long confirmed;
-    private long compared;
-    private Traces traces;
-
-    /** Until when a write of the previous leader can land, unless that has released the partition. */
-    private long inheritedFenceMs;
-
-    private long fenceMs = Long.MIN_VALUE;
-    private long retryAtMs = Long.MIN_VALUE;
+    private long rounds;
+    private long collidedAt = -1;
     private long compareUntilMs = Long.MIN_VALUE;
     private long comparedAtMs;
-    private long collidedAt = -1;
-    private int retries;
-    private long rounds;
-
-    /** The leader epoch of the last round. */
-    private int checkedEpoch = -1;
-
-    /** The {@link Push#index} at which the running round began, or -1. */
-    private long roundIndex = -1;
-
-    private PushWriter writer;
-
-    /** Null until the running round has read the target's log. */
-    private PartitionSweep sweep;
-
     private boolean comparing;
     private boolean retired;
 
     /** A failure that is not stored yet. */
     private Notice failure;
 
+    /** Why the last attempt has failed, or null. */
     private Notice retrying;
 
     PartitionPush(PushContext context, MirrorPartition id, int electedEpoch, Push push) {
@@ -102,13 +99,11 @@ final class PartitionPush {
         this.push = push;
         this.check = new TargetCheck(context, id, push.target());
         this.store = new ProgressStore(context, id, electedEpoch, push);
+        this.pauses = new PushPauses(loop);
         this.lag = new PushLag(context, id);
         this.deletions = new SourceDeletions(context, id);
         this.drops = new BufferDrops(context.mirror(), id);
-        this.confirmed = store.stored().confirmedOffset();
-        this.compared = store.stored().verifiedOffset();
-        this.traces = store.stored().traces();
-        this.inheritedFenceMs = loop.elapsedMs() + PushProgress.FENCE_MS;
+        this.reached = LeaderProgress.of(store.stored());
     }
 
     MirrorPartition id() {
@@ -143,11 +138,19 @@ final class PartitionPush {
                 && !context.isClosing()
                 && push.writes()
                 && error() == null
-                && (roundIndex < 0 || roundIndex == push.index());
+                && !(phase instanceof Round round && round.index() != push.index());
     }
 
     private Notice error() {
         return failure != null ? failure : store.stored().failure();
+    }
+
+    private PushProgress progress() {
+        return reached.over(store.stored());
+    }
+
+    private Optional<LeaderLog> localLog() {
+        return context.mirror().pushes().log(id);
     }
 
     /** Whether it was retired and has nothing left to store. */
@@ -157,103 +160,68 @@ final class PartitionPush {
 
     /** Whether a successor need not wait for its writes. */
     boolean isReleased() {
-        return roundIndex < 0 && !store.isBusy() && !store.isOwner();
+        return phase instanceof Waiting && !store.isBusy() && !store.isOwner();
     }
 
     /** Takes the next step, if one is due. */
     void advance() {
         boolean writes = mayWrite();
         if (store.stored().owner() == PushProgress.NO_OWNER) {
-            inheritedFenceMs = Long.MIN_VALUE;
+            pauses.onReleased();
         }
-        if (isCurrent() && drops.areDue(compared, compared >= confirmed && (writer == null || writer.hasCaughtUp()))) {
-            drops.drop(compared);
-        }
-        if (writer != null && !writes) {
-            writer.stop(null);
-        } else if (writer != null) {
-            compareOn();
-            if (sweep.needsCheckpoint(confirmed)
-                    || hasNewTraces()
-                    || (isComplete() && !progress().equals(store.stored()))) {
-                checkpoint();
-            }
-            if (push.hasFillers() && writer.isIdle() && loop.elapsedMs() >= retryAtMs) {
-                sweep.advance(confirmed, compared).ifPresent(this::then);
-            }
-            lookAhead();
-            writer.pump();
-        } else if (roundIndex < 0 && !store.isBusy() && loop.elapsedMs() >= retryAtMs) {
-            if (failure != null && !retired) {
-                then(store.fail(progress().failed(failure), fencedForMs() > 0).thenRun(() -> failure = null));
-            } else if (fencedForMs() == 0 && writes) {
-                round();
-            } else if (fencedForMs() == 0 && store.isOwner()) {
-                then(store.release(progress()));
-            }
+        dropIfDue();
+        switch (phase) {
+            case Waiting _ -> continueIfDue(writes);
+            case Reading _, Checking _ -> {}
+            case Writing writing when writes -> write(writing);
+            case Writing writing -> writing.writer().stop(null);
         }
     }
 
-    /** Searches the log for the last gap, while the partition has fillers. */
-    void lookAhead() {
-        if (writer != null && loop.elapsedMs() >= retryAtMs) {
-            sweep.lookAhead(confirmed).ifPresent(this::then);
+    private void dropIfDue() {
+        boolean sends = phase instanceof Writing writing && !writing.writer().hasCaughtUp();
+        if (isCurrent() && drops.areDue(reached.compared(), reached.isCompared() && !sends)) {
+            drops.drop(reached.compared());
         }
     }
 
-    private long fencedForMs() {
-        long untilMs = Math.max(fenceMs, inheritedFenceMs);
-        return untilMs > loop.elapsedMs() ? untilMs - loop.elapsedMs() : 0;
+    private void continueIfDue(boolean writes) {
+        if (store.isBusy() || pauses.isBackingOff()) {
+            return;
+        }
+        if (failure != null && !retired) {
+            then(store.fail(progress().failed(failure), pauses.isFenced()).thenRun(() -> failure = null));
+        } else if (!pauses.isFenced() && writes) {
+            then(Flow.attempt(this::round).whenComplete((ended, cause) -> phase = new Waiting()));
+        } else if (!pauses.isFenced() && store.isOwner()) {
+            then(store.release(progress()));
+        }
     }
 
-    private PushProgress progress() {
-        return store.stored().at(compared, confirmed).truncatedTo(confirmed).with(traces);
-    }
-
-    private void round() {
+    /** Completes when the round has ended. */
+    private CompletableFuture<Void> round() {
         Push began = push;
         long number = ++rounds;
-        roundIndex = push.index();
+        phase = new Reading(began.index());
         context.shares().refresh(id.topic());
-        then(Flow.attempt(() -> {
-                    LeaderLog local = context.log(id);
-                    PushWriter.Checked checked = PushWriter.Checked.of(local);
-                    resume(local);
-                    return check.read()
-                            .thenCompose(log -> {
-                                seen = log;
-                                sweep = new PartitionSweep(
-                                        context,
-                                        id,
-                                        store,
-                                        began,
-                                        log,
-                                        () -> rounds == number && roundIndex >= 0 && mayWrite());
-                                return check.compare(log, progress());
-                            })
-                            .thenCompose(equal -> sweep.checkInterrupted())
-                            .thenCompose(intact -> claim(checked));
-                })
-                .whenComplete((ended, cause) -> {
-                    roundIndex = -1;
-                    writer = null;
-                    sweep = null;
-                }));
+        LeaderLog local = context.log(id);
+        PushWriter.Checked checked = PushWriter.Checked.of(local);
+        reached = reached.resumed(store.stored(), local.leaderEpoch(), drops.droppedOffset(local));
+        BooleanSupplier current = () -> rounds == number && phase instanceof Round && mayWrite();
+        return check.read().thenCompose(log -> {
+            targetStart = log.startOffset();
+            Checking checking =
+                    new Checking(began.index(), new PartitionSweep(context, id, store, began, log, current));
+            phase = checking;
+            return check.compare(log, progress())
+                    .thenCompose(equal -> checking.sweep().checkInterrupted())
+                    .thenCompose(intact -> claim(checking, log, checked));
+        });
     }
 
-    /** A mirror raises the leader epoch when it truncates, and lowers only the stored offsets. */
-    private void resume(LeaderLog local) {
-        PushProgress stored = store.stored();
-        boolean same = local.leaderEpoch() == checkedEpoch;
-        checkedEpoch = local.leaderEpoch();
-        traces = same ? traces : stored.traces();
-        long dropped = drops.droppedOffset(local);
-        confirmed = Math.max(Math.max(stored.confirmedOffset(), dropped), same ? confirmed : 0);
-        compared = Math.max(dropped, same ? compared : stored.verifiedOffset());
-    }
-
-    private CompletableFuture<Void> claim(PushWriter.Checked checked) {
-        confirmed = seen.endOffset();
+    private CompletableFuture<Void> claim(Checking round, TargetLog seen, PushWriter.Checked checked) {
+        PartitionSweep sweep = round.sweep();
+        reached = reached.confirmedTo(seen.endOffset());
         lag.onMeasured();
         if (!mayWrite()) {
             return completedFuture(null);
@@ -264,35 +232,58 @@ final class PartitionPush {
                         .filledTo(raised.origin().fillOffset())
                         .pushedFrom(context.log(id).compactedOffset())))
                 .thenCompose(claim -> {
-                    traces = claim.traces();
-                    return deleteFilled(claim);
-                })
-                .thenCompose(claim -> check.read().thenCompose(log -> {
-                    if (log.endOffset() != confirmed) {
-                        throw TargetCheck.notYet("the target's end offset is still moving");
-                    }
-                    seen = log;
-                    retrying = null;
-
-                    writer = new PushWriter(context, this, log, claim, checked, sweep);
-                    loop.post(this::advance);
-                    return writer.ended();
-                }));
+                    reached = reached.with(claim.traces());
+                    return deleteFilled(seen, claim)
+                            .thenCompose(deleted -> check.read())
+                            .thenCompose(log -> beginWriting(round, log, claim, checked));
+                });
     }
 
-    private CompletableFuture<PushProgress> deleteFilled(PushProgress claim) {
-        long offset = Math.min(confirmed, claim.origin().fillOffset());
+    private CompletableFuture<?> deleteFilled(TargetLog seen, PushProgress claim) {
+        long offset = Math.min(reached.confirmed(), claim.origin().fillOffset());
         return seen.startOffset() < offset && claim.fillers().proof() == null
-                ? context.logsForWriting(id.topic())
-                        .deleteRecords(seen.leader(), at(), offset)
-                        .thenApply(deleted -> claim)
-                : completedFuture(claim);
+                ? context.logsForWriting(id.topic()).deleteRecords(seen.leader(), at(), offset)
+                : completedFuture(null);
+    }
+
+    private CompletableFuture<Void> beginWriting(
+            Checking round, TargetLog log, PushProgress claim, PushWriter.Checked checked) {
+        if (log.endOffset() != reached.confirmed()) {
+            throw TargetCheck.notYet("the target's end offset is still moving");
+        }
+        targetStart = log.startOffset();
+        retrying = null;
+        PushWriter writer = new PushWriter(context, this, log, claim, checked, round.sweep());
+        phase = new Writing(round.index(), round.sweep(), writer);
+        loop.post(this::advance);
+        return writer.ended();
+    }
+
+    private void write(Writing writing) {
+        compareIfDue(writing);
+        if (writing.sweep().needsCheckpoint(reached.confirmed())
+                || reached.hasNewTraces(store.stored())
+                || (isComplete() && !progress().equals(store.stored()))) {
+            checkpoint();
+        }
+        if (push.hasFillers() && writing.writer().isIdle() && !pauses.isBackingOff()) {
+            writing.sweep().advance(reached.confirmed(), reached.compared()).ifPresent(this::then);
+        }
+        lookAhead();
+        writing.writer().pump();
+    }
+
+    /** Searches the log for the last gap, while the partition has fillers. */
+    void lookAhead() {
+        if (phase instanceof Writing writing && !pauses.isBackingOff()) {
+            writing.sweep().lookAhead(reached.confirmed()).ifPresent(this::then);
+        }
     }
 
     /** The next round deletes on the target what the source of a relay has deleted. */
     void followSourceDeletions() {
-        if (writer != null && !sweep.isFrozen() && deletions.areDue(store.stored())) {
-            writer.stop(null);
+        if (phase instanceof Writing writing && !writing.sweep().isFrozen() && deletions.areDue(store.stored())) {
+            writing.writer().stop(null);
         }
     }
 
@@ -307,36 +298,38 @@ final class PartitionPush {
     }
 
     private void onError(Throwable cause) {
-        if (cause instanceof Halt halt) {
-            fail(halt.notice());
+        if (cause instanceof Diverged diverged) {
+            fail(diverged.divergence());
+        } else if (cause instanceof Halt halt) {
+            fail(halt.notice(), reached);
         } else if (context.client().cluster().isWrongCluster() && error() == null) {
-            fail(context.client().cluster().wrongCluster());
+            fail(context.client().cluster().wrongCluster(), reached);
+        } else if (cause instanceof TargetCheck.MirrorBehind) {
+            retry(StatusCode.PUSH_AWAITS_MIRROR.of());
         } else {
-            if (cause instanceof TargetCheck.MirrorBehind) {
-                retrying = StatusCode.PUSH_AWAITS_MIRROR.of();
-            } else {
-                retrying = StatusCode.PUSH_RETRYING.of("reason", Texts.reason(cause));
-                log(retries == 0 ? LOG.atInfo() : LOG.atDebug(), retrying).log("A push is retrying");
-                context.mirror().meters().push().retried();
-            }
-            long delayMs = RetryPolicy.backoffMs(++retries, RETRY_INITIAL_MS, RETRY_MAX_MS, loop.jitter());
-            retryAtMs = loop.elapsedMs() + delayMs;
-            loop.after(delayMs, this::advance);
+            Notice reason = StatusCode.PUSH_RETRYING.of("reason", Texts.reason(cause));
+            log(pauses.hasRetried() ? LOG.atDebug() : LOG.atInfo(), reason).log("A push is retrying");
+            context.mirror().meters().push().retried();
+            retry(reason);
         }
     }
 
-    private void fail(Notice cause) {
+    private void retry(Notice reason) {
+        retrying = reason;
+        loop.after(pauses.backOff(), this::advance);
+    }
+
+    private void fail(Divergence divergence) {
+        fail(divergence.notice(), reached.before(divergence));
+    }
+
+    /** @param intact what is stored with the failure */
+    private void fail(Notice cause, LeaderProgress intact) {
         if (error() == null && isCurrent()) {
             log(LOG.atError(), cause).log("A push has failed");
             failure = cause;
             retrying = null;
-            // A recover resumes the checks from here.
-            if (cause.is(StatusCode.PUSH_DIFFERS)
-                    || cause.is(StatusCode.PUSH_FOREIGN_WRITE)
-                    || cause.is(StatusCode.PUSH_TARGET_TRUNCATED)) {
-                confirmed = Math.min(confirmed, Long.parseLong(cause.values().get("offset")));
-                compared = Math.min(compared, confirmed);
-            }
+            reached = intact;
         }
         loop.post(this::advance);
     }
@@ -352,13 +345,13 @@ final class PartitionPush {
 
     void onConfirmed(Write write) {
         if (error() == null) {
-            confirmed = write.endOffset();
+            reached = reached.confirmedTo(write.endOffset());
         }
-        retries = 0;
+        pauses.onSuccess();
         retrying = null;
         lag.onConfirmed(write);
         drops.onConfirmed(write);
-        if ((!comparing && isComparisonDue())
+        if ((!comparing && phase instanceof Writing writing && needsComparisonForDrop(writing))
                 || loop.elapsedMs() < compareUntilMs
                 || !store.stored().fillers().isSettled()) {
             loop.post(this::advance);
@@ -367,18 +360,11 @@ final class PartitionPush {
 
     void onTraces(Traces added) {
         if (context.storesTraces() && !added.equals(Traces.NONE)) {
-            traces = traces.plus(added);
-            if (hasNewTraces()) {
+            reached = reached.with(reached.traces().plus(added));
+            if (reached.hasNewTraces(store.stored())) {
                 loop.post(this::advance);
             }
         }
-    }
-
-    /** Whether they should not wait for the next regular checkpoint. */
-    private boolean hasNewTraces() {
-        Traces stored = store.stored().traces();
-        return !traces.scaled(0).equals(stored.scaled(0))
-                || traces.surplusBytes() - stored.surplusBytes() > UNSTORED_BYTES_MAX;
     }
 
     void onThrottled(long delayMs) {
@@ -387,7 +373,7 @@ final class PartitionPush {
 
     /** The batches behind the first collision are not appended either. */
     void onCollision(long offset) {
-        collidedAt = collidedAt < confirmed ? offset : Math.min(collidedAt, offset);
+        collidedAt = collidedAt < reached.confirmed() ? offset : Math.min(collidedAt, offset);
     }
 
     long collidedAt() {
@@ -395,20 +381,19 @@ final class PartitionPush {
     }
 
     void onUnanswered() {
-        fenceMs = loop.elapsedMs() + PushProgress.FENCE_MS;
+        pauses.onUnanswered();
     }
 
     /** Finds a foreign write, or a new leader, while there is nothing to push. */
     void checkIdle() {
-        PushWriter idle = writer;
-        long expected = confirmed;
-        if (idle != null && idle.isIdle()) {
+        long expected = reached.confirmed();
+        if (phase instanceof Writing writing && writing.writer().isIdle()) {
             context.logs().highWatermark(at()).whenComplete((end, cause) -> {
                 if (cause == null && end == expected) {
-                    retries = 0;
+                    pauses.onSuccess();
                     lag.onMeasured();
-                } else if (idle.isIdle() && confirmed == expected) {
-                    idle.stop(cause);
+                } else if (writing.writer().isIdle() && reached.confirmed() == expected) {
+                    writing.writer().stop(cause);
                 }
             });
         }
@@ -416,12 +401,11 @@ final class PartitionPush {
 
     /** Shortens a successor's comparison, and lets compaction proceed. */
     void checkpoint() {
-        if (writer != null
-                && error() == null
-                && !store.isBusy()
-                && loop.elapsedMs() >= retryAtMs
-                && !progress().with(sweep.fillers()).equals(store.stored())) {
-            then(store.update(progress().with(sweep.fillers())));
+        if (phase instanceof Writing writing && error() == null && !store.isBusy() && !pauses.isBackingOff()) {
+            PushProgress next = progress().with(writing.sweep().fillers());
+            if (!next.equals(store.stored())) {
+                then(store.update(next));
+            }
         }
     }
 
@@ -431,33 +415,32 @@ final class PartitionPush {
         advance();
     }
 
-    private void compareOn() {
-        compared = Math.max(compared, Math.min(confirmed, firstOffset()));
+    private void compareIfDue(Writing writing) {
+        reached = reached.comparedTo(firstOffset());
         if (!comparing
-                && compared < confirmed
-                && (isComparisonDue() || push.hasFillers() || loop.elapsedMs() < compareUntilMs)
-                && loop.elapsedMs() >= retryAtMs) {
+                && !reached.isCompared()
+                && (needsComparisonForDrop(writing) || push.hasFillers() || loop.elapsedMs() < compareUntilMs)
+                && !pauses.isBackingOff()) {
             comparing = true;
             comparedAtMs = loop.elapsedMs();
-            then(compare(compared, confirmed, LogComparer.FETCH_BYTES)
+            then(compare(reached.compared(), reached.confirmed(), LogComparer.FETCH_BYTES)
                     .thenAccept(result -> drops.onCompared(result.bytes()))
                     .whenComplete((result, cause) -> comparing = false));
         }
     }
 
-    /** A buffer compares all that it pushes. */
-    private boolean isComparisonDue() {
-        return context.mirror().isBuffer()
+    /** Records are dropped only once they are compared. */
+    private boolean needsComparisonForDrop(Writing writing) {
+        return context.mirror().policy().push().dropsRecords()
                 && (drops.isComparisonDue()
-                        || (writer.hasCaughtUp() && context.mirror().buffer().isWaiting(id))
+                        || (writing.writer().hasCaughtUp()
+                                && context.mirror().buffer().isWaiting(id))
                         || loop.elapsedMs() - comparedAtMs >= PushLeader.TICK_MS / 2);
     }
 
     /** The first offset that the target gets, or 0 if it is unknown. */
     long firstOffset() {
-        return context.mirror()
-                .pushes()
-                .log(id)
+        return localLog()
                 .map(log -> Math.max(
                         log.view().startOffset(), store.stored().origin().fillOffset()))
                 .orElse(0L);
@@ -465,13 +448,9 @@ final class PartitionPush {
 
     /** Compares one step of confirmed offsets. A difference fails the partition. */
     CompletableFuture<RecordComparison.Result> compare(long from, long to, int bytes) {
-        long end = Math.min(to, confirmed);
+        long end = Math.min(to, reached.confirmed());
         if (from >= end
-                || context.mirror()
-                        .pushes()
-                        .log(id)
-                        .filter(log -> log.lastStableOffset() >= end)
-                        .isEmpty()) {
+                || localLog().filter(log -> log.lastStableOffset() >= end).isEmpty()) {
             return CompletableFuture.failedFuture(
                     TargetCheck.notYet("the partition's leader has not confirmed these offsets yet"));
         }
@@ -480,8 +459,8 @@ final class PartitionPush {
                 .thenApply(result -> {
                     if (result.difference() != null) {
                         fail(result.difference());
-                    } else if (from <= Math.max(compared, firstOffset())) {
-                        compared = Math.min(confirmed, Math.max(compared, result.nextOffset()));
+                    } else if (from <= Math.max(reached.compared(), firstOffset())) {
+                        reached = reached.comparedTo(result.nextOffset());
                     }
                     return result;
                 });
@@ -491,70 +470,69 @@ final class PartitionPush {
     private boolean isComplete() {
         return mayWrite()
                 && push.stage() == Push.Stage.CLOSED
-                && writer != null
-                && writer.isIdle()
-                && context.mirror()
-                        .pushes()
-                        .log(id)
-                        .filter(log -> log.view().endOffset() == compared)
+                && phase instanceof Writing writing
+                && writing.writer().isIdle()
+                && localLog()
+                        .filter(log -> log.view().endOffset() == reached.compared())
                         .isPresent();
     }
 
     PushState state() {
         if (error() != null) {
             return PushState.FAILED;
-        } else if (push.stage() == Push.Stage.HANDED_OVER && context.mirror().isBuffer()) {
+        } else if (push.stage() == Push.Stage.HANDED_OVER
+                && !context.mirror().policy().push().mirrorsBack()) {
             return PushState.HANDED_OVER;
         }
-        return !push.writes() ? push.state() : writer == null ? PushState.CHECKING : PushState.PUSHING;
+        return !push.writes() ? push.state() : phase instanceof Writing ? PushState.PUSHING : PushState.CHECKING;
     }
 
     PushStatus status() {
-        boolean complete = isComplete()
-                && store.stored().verifiedOffset() == compared
-                && store.stored().traces().equals(traces);
-        Optional<LeaderLog> log = context.mirror().pushes().log(id);
+        boolean complete = isComplete() && reached.isStoredIn(store.stored());
+        Optional<LeaderLog> log = localLog();
+        boolean readyForSweep = mayWrite()
+                && phase instanceof Writing writing
+                && push.hasFillers()
+                && log.filter(found -> writing.sweep().isReady(found, reached.confirmed(), reached.compared()))
+                        .isPresent();
+        return new PushStatus(
+                id,
+                lag.describe(log, state(), targetStart, reached.confirmed(), error(), notes()),
+                reached.compared(),
+                log.map(found -> found.view().sizeInBytes()).orElse(-1L),
+                complete ? push.index() : -1,
+                readyForSweep);
+    }
+
+    private List<Notice> notes() {
         List<Notice> notes = new ArrayList<>();
-        if (state() == PushState.CHECKING && fencedForMs() > 0) {
+        if (state() == PushState.CHECKING && pauses.isFenced()) {
             notes.add(StatusCode.PUSH_FENCING.of("seconds", PushProgress.FENCE_MS / 1000));
         }
         if (retrying != null && push.writes()) {
             notes.add(retrying);
         }
         deletions.warning().ifPresent(notes::add);
-        if (mayHaveMissedTombstones()) {
+        if (context.mayHaveMissedTombstones(id)) {
             notes.add(StatusCode.PUSH_COMPACTION_GAP.of());
         }
         if (push.stage().isSweep()) {
-            notes.add(StatusCode.PUSH_SWEEPING.of().with("broker", sweep == null ? null : sweep.awaitedBroker()));
+            notes.add(StatusCode.PUSH_SWEEPING.of().with("broker", awaitedBroker()));
         } else if (push.hasFillers()) {
             notes.add(StatusCode.PUSH_AWAITS_SWEEP.of());
         }
-        return new PushStatus(
-                id,
-                lag.describe(log, state(), seen == null ? -1 : seen.startOffset(), confirmed, error(), notes),
-                compared,
-                log.map(found -> found.view().sizeInBytes()).orElse(-1L),
-                complete ? push.index() : -1,
-                mayWrite()
-                        && writer != null
-                        && push.hasFillers()
-                        && log.filter(found -> sweep.isReady(found, confirmed, compared))
-                                .isPresent());
+        return notes;
     }
 
-    /** The mirror that has filled the log stores that with the partition. Its own source has no stale keys. */
-    private boolean mayHaveMissedTombstones() {
-        SyncedOffsets.Key key = SyncedOffsets.Key.ofCompleteness(id.topicId(), id.partition());
-        return context.mirror()
-                .upstreamOf(id.topic())
-                .filter(source -> Completeness.of(
-                                context.mirror().synced().last(source, key).orElse(0))
-                        .suspect())
-                .isPresent();
+    private Integer awaitedBroker() {
+        return switch (phase) {
+            case Waiting _, Reading _ -> null;
+            case Checking checking -> checking.sweep().awaitedBroker();
+            case Writing writing -> writing.sweep().awaitedBroker();
+        };
     }
 
     LagMeters.Lag sampleLag() {
-        return lag.sample(confirmed);
+        return lag.sample(reached.confirmed());
     }
 }

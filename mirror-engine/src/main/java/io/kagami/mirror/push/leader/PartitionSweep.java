@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.push.core.Divergence;
 import io.kagami.mirror.push.core.Fillers;
 import io.kagami.mirror.push.core.Fillers.Proof;
 import io.kagami.mirror.push.core.Fillers.Range;
@@ -15,7 +16,6 @@ import io.kagami.mirror.source.SourceKey;
 import io.kagami.mirror.source.TargetReplicas;
 import io.kagami.mirror.status.TargetLog;
 import io.kagami.protocol.Causes;
-import io.kagami.protocol.status.StatusCode;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
@@ -231,7 +231,7 @@ final class PartitionSweep implements CleanedRange.Target {
 
     /** Starts the scan that is due, if there is one. The writer must be idle. It fails with a {@link Halt} if records are lost. */
     Optional<CompletableFuture<Void>> advance(long confirmed, long compared) {
-        if (context.mirror().isBuffer() && push.stage() == Push.Stage.PUSHING) {
+        if (context.mirror().policy().copy().boundsLogs() && push.stage() == Push.Stage.PUSHING) {
             keepFetching(confirmed);
         }
         if (scanning || !fillers().equals(stored()) || context.flow().loop().elapsedMs() < pollAtMs) {
@@ -324,10 +324,8 @@ final class PartitionSweep implements CleanedRange.Target {
     private CompletableFuture<TargetScans.Digest> check(Proof proof) {
         return digest(proof.records()).thenApply(digest -> {
             if (digest.value() != proof.digest()) {
-                throw new Halt(StatusCode.PUSH_DIFFERS.of(
-                        "offset",
+                throw new Diverged(new Divergence.Differs(
                         proof.records().to(),
-                        "reason",
                         "while its cleaner ran, it has lost or changed the last record of a key below that offset"));
             }
             return digest;

@@ -5,11 +5,13 @@ import io.kagami.log.StaleViewException;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.WriteLease;
 import io.kagami.mirror.copy.fetch.FlightBudget;
+import io.kagami.mirror.core.Completeness;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.push.core.Push;
 import io.kagami.mirror.push.core.PushConfigs;
 import io.kagami.mirror.push.core.PushProgress;
@@ -17,6 +19,7 @@ import io.kagami.mirror.source.RangeReader;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.TargetClient;
 import io.kagami.mirror.source.TargetLogs;
+import io.kagami.protocol.status.Traces;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -95,6 +98,16 @@ final class PushContext {
     PushConfigs configs(String topic, Push push) {
         return push.configs(
                 mirror.destinationConfigs(mirror.cluster().configs().overrides(topic)), mirror.isRelayed(topic));
+    }
+
+    /** The mirror that has filled the log stores that with the partition. Its own source has no stale keys. */
+    boolean mayHaveMissedTombstones(MirrorPartition id) {
+        SyncedOffsets.Key key = SyncedOffsets.Key.ofCompleteness(id.topicId(), id.partition());
+        return mirror.upstreamOf(id.topic())
+                .filter(source -> Completeness.of(
+                                mirror.synced().last(source, key).orElse(0))
+                        .suspect())
+                .isPresent();
     }
 
     /** The partition count of this partition's topic. */

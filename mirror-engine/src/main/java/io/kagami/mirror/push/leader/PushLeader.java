@@ -14,6 +14,10 @@ import io.kagami.mirror.meters.LagMeters;
 import io.kagami.mirror.peer.PushCalls;
 import io.kagami.mirror.peer.PushCalls.Append;
 import io.kagami.mirror.peer.PushCalls.AppendStep;
+import io.kagami.mirror.peer.PushCalls.HistoryStep;
+import io.kagami.mirror.peer.PushCalls.NewKeyStep;
+import io.kagami.mirror.peer.PushCalls.OldKeyStep;
+import io.kagami.mirror.peer.PushCalls.TailRange;
 import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalPushes.KeptPrefix;
@@ -305,11 +309,11 @@ public final class PushLeader implements PushCalls {
                         : part.compare(first, toOffset, bytes))
                 .thenApply(result -> {
                     List<ReplicaFinding> findings = Stream.ofNullable(result.difference())
-                            .map(cause -> new ReplicaFinding(
+                            .map(found -> new ReplicaFinding(
                                     mirror.leadership().self(),
                                     true,
-                                    Long.parseLong(cause.values().get("offset")),
-                                    cause.text()))
+                                    found.offset(),
+                                    found.notice().text()))
                             .toList();
                     return new VerifyMirrorRecordsResponse(
                             (short) 0,

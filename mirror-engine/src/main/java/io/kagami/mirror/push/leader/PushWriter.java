@@ -2,16 +2,15 @@ package io.kagami.mirror.push.leader;
 
 import io.kagami.log.core.BatchHeader;
 import io.kagami.mirror.core.PartitionName;
-import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
+import io.kagami.mirror.push.core.Divergence;
 import io.kagami.mirror.push.core.Push;
 import io.kagami.mirror.push.core.PushProgress;
 import io.kagami.mirror.push.leader.ChunkEncoder.Chunk;
 import io.kagami.mirror.status.TargetLog;
 import io.kagami.protocol.client.AnswerLost;
 import io.kagami.protocol.records.PlainBatches;
-import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
@@ -294,7 +293,7 @@ final class PushWriter {
             String reason = "the write for offset " + write.offset() + " has landed at " + offset;
             onFailed(
                     write.kind() == Write.Kind.RECORDS && offset < write.offset()
-                            ? new Halt(StatusCode.PUSH_DIFFERS.of("offset", offset, "reason", reason))
+                            ? new Diverged(new Divergence.Differs(offset, reason))
                             : new Refused(Errors.OFFSET_OUT_OF_RANGE.code(), reason));
             return;
         }

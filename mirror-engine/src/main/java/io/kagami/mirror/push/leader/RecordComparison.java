@@ -2,11 +2,10 @@ package io.kagami.mirror.push.leader;
 
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ControlRecord;
+import io.kagami.mirror.push.core.Divergence;
 import io.kagami.mirror.push.core.PushProgress;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.RecordCursor;
-import io.kagami.protocol.status.Notice;
-import io.kagami.protocol.status.StatusCode;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -74,7 +73,7 @@ final class RecordComparison {
      * @param equalEnd the offset after the last of them, or 0
      * @param difference the first, or null
      */
-    record Result(long nextOffset, long bytes, long targetRecords, long equal, long equalEnd, Notice difference) {
+    record Result(long nextOffset, long bytes, long targetRecords, long equal, long equalEnd, Divergence difference) {
         static Result at(long offset) {
             return new Result(offset, 0, 0, 0, 0, null);
         }
@@ -112,7 +111,7 @@ final class RecordComparison {
     private long targetRecords;
     private long equal;
     private long equalEnd;
-    private Notice difference;
+    private Divergence difference;
 
     RecordComparison(Rules rules, Local local) {
         this.rules = rules;
@@ -230,13 +229,7 @@ final class RecordComparison {
         boolean pushed = theirs.batch().producerId() == rules.producerId();
         boolean copy = pushed || offset < rules.sharedOffset();
         if (!copy && rules.exclusive() && difference == null) {
-            difference = StatusCode.PUSH_FOREIGN_WRITE
-                    .of("offset", offset)
-                    .with(
-                            "producerId",
-                            theirs.batch().producerId() < 0
-                                    ? null
-                                    : theirs.batch().producerId());
+            difference = new Divergence.ForeignWrite(offset, theirs.batch().producerId());
         }
         if (!theirs.isRecord()) {
             // Compaction may have removed the records that a failover aborted.
@@ -265,7 +258,7 @@ final class RecordComparison {
                             : "only the target has a visible record");
         } else if (pushed && isUnconfirmedGap(offset)) {
             onlyOnTarget.add(theirs.batch());
-            difference = Objects.requireNonNullElse(difference, StatusCode.PUSH_UNVERIFIABLE.of("offset", offset));
+            difference = Objects.requireNonNullElse(difference, new Divergence.Unverifiable(offset));
         } else if (offset < local.startOffset()
                 && (!pushed || offset >= rules.known().origin().fillOffset())) {
             onlyOnTarget.add(theirs.batch());
@@ -390,14 +383,10 @@ final class RecordComparison {
         differ(offset, "the target lacks the record");
     }
 
-    static long offsetOf(Notice difference) {
-        return Long.parseLong(difference.values().get("offset"));
-    }
-
     /** Strays and suspects are resolved after the records that follow them. */
     private void differ(long offset, String reason) {
-        if (difference == null || offset < offsetOf(difference)) {
-            difference = StatusCode.PUSH_DIFFERS.of("offset", offset, "reason", reason);
+        if (difference == null || offset < difference.offset()) {
+            difference = new Divergence.Differs(offset, reason);
         }
     }
 }

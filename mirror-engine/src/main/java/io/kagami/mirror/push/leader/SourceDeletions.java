@@ -43,7 +43,9 @@ final class SourceDeletions {
      * and continues for late records.
      */
     private boolean isBehind(LeaderLog log, PushProgress progress) {
-        boolean follows = context.mirror().isBuffer() ? progress.origin().startOffset() == 0 : progress.isAllPushed();
+        boolean follows = context.mirror().policy().push().continuesLiveTopics()
+                ? progress.origin().startOffset() == 0
+                : progress.isAllPushed();
         return follows && log.deletedOffset() > progress.origin().fillOffset();
     }
 

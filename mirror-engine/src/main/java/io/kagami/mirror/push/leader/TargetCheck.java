@@ -7,12 +7,12 @@ import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.push.core.Divergence;
 import io.kagami.mirror.push.core.Push;
 import io.kagami.mirror.push.core.PushProgress;
 import io.kagami.mirror.source.TargetClient;
 import io.kagami.mirror.status.TargetLog;
 import io.kagami.protocol.client.ClusterMetadata;
-import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -77,7 +77,7 @@ final class TargetCheck {
                     if (topic == null
                             || topic.errorCode() == Errors.UNKNOWN_TOPIC_OR_PARTITION.code()
                             || (topic.errorCode() == 0 && !topic.topicId().equals(target.topicId()))) {
-                        throw doubt(StatusCode.PUSH_TARGET_REPLACED.of());
+                        throw doubt(new Halt(StatusCode.PUSH_TARGET_REPLACED.of()));
                     }
                     TargetClient.check(ApiKeys.METADATA, topic.errorCode(), null, AclOperation.DESCRIBE, id.topic());
                     return context.logs().read(at);
@@ -91,10 +91,12 @@ final class TargetCheck {
     }
 
     /** A broker with stale metadata, or a deposed leader, gives the same response for a while. */
-    private RuntimeException doubt(Notice cause) {
+    private RuntimeException doubt(Halt halt) {
         long nowMs = context.flow().loop().elapsedMs();
         doubtedAtMs = Objects.requireNonNullElse(doubtedAtMs, nowMs);
-        return nowMs - doubtedAtMs >= PushProgress.FENCE_MS ? new Halt(cause) : notYet(cause.cause());
+        return nowMs - doubtedAtMs >= PushProgress.FENCE_MS
+                ? halt
+                : notYet(halt.notice().cause());
     }
 
     static Refused notYet(String reason) {
@@ -105,7 +107,7 @@ final class TargetCheck {
     CompletableFuture<Void> compare(TargetLog log, PushProgress progress) {
         long confirmed = progress.confirmedOffset();
         if (log.endOffset() < confirmed) {
-            throw doubt(StatusCode.PUSH_TARGET_TRUNCATED.of("previous", confirmed, "offset", log.endOffset()));
+            throw doubt(new Diverged(new Divergence.Truncated(log.endOffset(), confirmed)));
         }
         LeaderLog local = context.log(id);
         if (context.mirror().isRelayed(id.topic())) {
@@ -116,9 +118,7 @@ final class TargetCheck {
                 .filter(TargetLog.Producer::inTransaction)
                 .findAny()
                 .ifPresent(producer -> {
-                    throw new Halt(StatusCode.PUSH_FOREIGN_WRITE
-                            .of("offset", log.lastStableOffset())
-                            .with("producerId", producer.id()));
+                    throw new Diverged(new Divergence.ForeignWrite(log.lastStableOffset(), producer.id()));
                 });
         if (log.endOffset() > local.lastStableOffset()
                 && log.endOffset() <= local.view().endOffset()) {
@@ -132,7 +132,7 @@ final class TargetCheck {
         return context.read(id, now -> deletions.obstacle(log, now, progress))
                 .thenCompose(obstacle -> {
                     if (obstacle.isPresent()) {
-                        throw new Halt(obstacle.get());
+                        throw obstacle.get();
                     }
                     return context.comparer().lookBack(pair, floor, confirmed);
                 })
@@ -141,9 +141,9 @@ final class TargetCheck {
                         : context.comparer().range(pair, confirmed, log.endOffset()))
                 .thenAccept(result -> {
                     if (result.difference() != null) {
-                        throw new Halt(result.difference());
+                        throw new Diverged(result.difference());
                     } else if (log.endOffset() > local.view().endOffset()) {
-                        throw new Halt(longer(log, local));
+                        throw new Diverged(longer(log, local));
                     }
                 });
     }
@@ -155,17 +155,16 @@ final class TargetCheck {
         } else if (log.endOffset() > local.view().endOffset()) {
             long sourceEnd = local.source().endOffset();
             if (sourceEnd >= 0 && sourceEnd < log.endOffset()) {
-                throw doubt(longer(log, local));
+                throw doubt(new Diverged(longer(log, local)));
             }
-            if (context.mirror().isBuffer()) {
+            if (context.mirror().policy().copy().boundsLogs()) {
                 context.mirror().buffer().need(id, log.endOffset());
             }
             throw new MirrorBehind();
         }
     }
 
-    static Notice longer(TargetLog log, LeaderLog local) {
-        return StatusCode.PUSH_DIFFERS.of(
-                "offset", local.lastStableOffset(), "reason", "its log continues to offset " + log.endOffset());
+    static Divergence longer(TargetLog log, LeaderLog local) {
+        return new Divergence.Differs(local.lastStableOffset(), "its log continues to offset " + log.endOffset());
     }
 }

@@ -14,6 +14,7 @@ import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPushes;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.push.core.Divergence;
 import io.kagami.mirror.push.core.Fillers;
 import io.kagami.mirror.push.core.Push;
 import io.kagami.mirror.push.core.PushProgress;
@@ -150,8 +151,7 @@ final class TargetSurvey {
             if (history.refilled() && !log.isEmpty()) {
                 return result(
                         history,
-                        StatusCode.PUSH_DIFFERS.of(
-                                "offset", log.startOffset(), "reason", "this cluster has its batches from the backup"));
+                        new Divergence.Differs(log.startOffset(), "this cluster has its batches from the backup"));
             }
             long floor = Math.max(log.startOffset(), context.log(id).view().startOffset());
             return history.equals(History.NONE) ? unrelated(floor) : related(history, floor);
@@ -189,23 +189,23 @@ final class TargetSurvey {
                     return result(
                             History.NONE,
                             last.difference() == null && unproven
-                                    ? StatusCode.PUSH_DIFFERS.of(
-                                            "offset", log.startOffset(), "reason", "the two have no record in common")
+                                    ? new Divergence.Differs(log.startOffset(), "the two have no record in common")
                                     : last.difference());
                 });
     }
 
-    private CompletableFuture<Survey> result(History history, Notice difference) {
+    private CompletableFuture<Survey> result(History history, Divergence difference) {
         Deletions deletions = Deletions.of(context.mirror(), id);
         Traces traces = traces(history);
         return context.flow().on(context.scan(id, 0, local -> {
             PushProgress start = start(history.known(), local).with(traces);
-            Notice tail = difference == null && log.endOffset() > local.lastStableOffset()
+            Divergence tail = difference == null && log.endOffset() > local.lastStableOffset()
                     ? TargetCheck.longer(log, local)
                     : difference;
             Notice obstacle = tail != null
                     ? obstacleOf(tail)
                     : NotLocalException.await(() -> deletions.obstacle(log, local, start))
+                            .map(Halt::notice)
                             .orElse(null);
             return new Survey(
                     start,
@@ -221,8 +221,9 @@ final class TargetSurvey {
         }));
     }
 
-    private Notice obstacleOf(Notice difference) {
-        return difference.is(StatusCode.PUSH_UNVERIFIABLE)
+    private Notice obstacleOf(Divergence divergence) {
+        Notice difference = divergence.notice();
+        return divergence instanceof Divergence.Unverifiable
                 ? difference
                 : StatusCode.PUSH_TAIL.of("partitions", id.partition()).with("detail", Reason.of(difference::cause));
     }
@@ -273,7 +274,11 @@ final class TargetSurvey {
                     ? completedFuture(new HistoryStep(log.endOffset(), null))
                     : context.comparer()
                             .step(pair(history, shared, false), first, shared, LogComparer.FETCH_BYTES)
-                            .thenApply(result -> new HistoryStep(result.nextOffset(), result.difference()));
+                            .thenApply(result -> new HistoryStep(
+                                    result.nextOffset(),
+                                    result.difference() == null
+                                            ? null
+                                            : result.difference().notice()));
         });
     }
 
@@ -338,7 +343,7 @@ final class TargetSurvey {
                         records.get(),
                         result.difference() == null
                                 ? shared
-                                : Math.min(shared, RecordComparison.offsetOf(result.difference()))),
+                                : Math.min(shared, result.difference().offset())),
                 backedUp.get()));
     }
 

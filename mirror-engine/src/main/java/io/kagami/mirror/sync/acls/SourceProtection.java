@@ -44,11 +44,10 @@ public final class SourceProtection {
         this.local = mirror.cluster().acls();
     }
 
-    /** Only the process of a move can log in to its buffer. */
     private boolean guards(Use use) {
         boolean waived =
                 use == Use.READ && mirror.config().syncs().aclsExclude().matchesAll();
-        return !local.hasAuthorizer() && !mirror.isBuffer() && !waived;
+        return !local.hasAuthorizer() && mirror.policy().copy().servesClients() && !waived;
     }
 
     private Use currentUse() {

@@ -51,6 +51,13 @@ final class ApplicationWatch {
                 });
     }
 
+    /** One sentence for the reasons of several topics, or none. */
+    static Optional<String> joined(List<Optional<String>> reasons) {
+        return Optional.of(reasons.stream().flatMap(Optional::stream).toList())
+                .filter(found -> !found.isEmpty())
+                .map(Texts::some);
+    }
+
     private Optional<String> producers(String topic, boolean exists) {
         Producers producers = use.producers(topic);
         if (!exists) {

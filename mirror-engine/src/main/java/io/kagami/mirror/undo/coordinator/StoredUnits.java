@@ -24,7 +24,7 @@ final class StoredUnits {
     private static final Logger LOG = LoggerFactory.getLogger(StoredUnits.class);
 
     /**
-     * @param step the name of the one that waits, or empty
+     * @param step the name of the phase that waits, or empty
      * @param sinceMs the wall-clock time of its last progress
      */
     record Wait(String step, long sinceMs) {

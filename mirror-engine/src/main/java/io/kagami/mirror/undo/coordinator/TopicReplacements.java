@@ -185,7 +185,7 @@ public final class TopicReplacements implements Recreations {
                 && !accident
                 && mirror.config().salvage()
                 && !mirror.isFrozen()
-                && !mirror.isBuffer()
+                && mirror.policy().copy().replacesRecreatedTopics()
                 && role.isMirroredBy(mirror.name())
                 && role.isFetched()
                 && !role.isForwarded()

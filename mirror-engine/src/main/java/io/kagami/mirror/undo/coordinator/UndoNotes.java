@@ -1,5 +1,7 @@
 package io.kagami.mirror.undo.coordinator;
 
+import io.kagami.mirror.loop.Halt;
+import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
@@ -42,8 +44,17 @@ final class UndoNotes {
         notices.put(topic, found);
     }
 
-    /** Takes the result of a step. */
-    void add(TopicResult result) {
+    /** Takes the results of a step's command, and throws the first failure among them. */
+    void requireSuccess(List<TopicResult> results) {
+        results.forEach(this::add);
+        results.stream().filter(result -> result.errorCode() != 0).findFirst().ifPresent(result -> {
+            throw result.causes().isEmpty()
+                    ? new Refused(result.errorCode(), result.topic() + ": " + result.errorMessage())
+                    : new Halt(result.causes().getFirst());
+        });
+    }
+
+    private void add(TopicResult result) {
         notices.computeIfPresent(
                 result.topic(),
                 (name, earlier) -> Stream.concat(

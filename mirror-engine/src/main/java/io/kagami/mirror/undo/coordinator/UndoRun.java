@@ -4,17 +4,16 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.role.TopicRole;
-import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.operation.Operation;
+import io.kagami.mirror.operation.Runner;
+import io.kagami.mirror.operation.Steps;
 import io.kagami.mirror.operation.TopicResults;
-import io.kagami.mirror.ports.LocalCluster.LocalTopic;
-import io.kagami.mirror.undo.core.UndoPlan;
-import io.kagami.protocol.Causes;
+import io.kagami.mirror.undo.coordinator.core.UndoState;
+import io.kagami.mirror.undo.coordinator.core.UndoState.Admission;
+import io.kagami.mirror.undo.coordinator.core.UndoState.Step;
 import io.kagami.protocol.MirrorMessages.TopicResult;
-import io.kagami.protocol.command.Times;
 import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
@@ -24,37 +23,46 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.apache.kafka.common.protocol.Errors;
 
-/** One undo: reviews its topics, runs an {@link UndoUnit} for those that are tied, and reports. Used on the mirror's loop only. */
-final class UndoRun {
+/** Runs the steps of one {@link UndoState}, and reports. Used on the mirror's loop only. */
+final class UndoRun implements Steps<UndoState> {
     private final UndoContext context;
     private final MirrorContext mirror;
     private final Operation operation;
+    private final List<String> topics;
+    private final boolean dryRun;
     private final Consumer<List<String>> onFinished;
-    /** That of the review, and then of the last unit that has ended. */
-    private UndoProgress progress;
-
     private final UndoReview review;
     private final UndoNotes notes = new UndoNotes();
     private final List<UndoUnit> running = new ArrayList<>();
     private final Set<String> finished = new TreeSet<>();
+
+    /** Of the units that have ended, by topic. */
+    private final Map<String, TopicResult> results = new TreeMap<>();
+
+    private List<List<String>> units = List.of();
+
+    /** That of the review, and then of the last unit that has ended. */
+    private UndoProgress progress;
 
     /** @param onFinished receives the topics of each unit that has been handed over */
     UndoRun(UndoContext context, Operation operation, Consumer<List<String>> onFinished) {
         this.context = context;
         this.mirror = context.mirror();
         this.operation = operation;
+        this.topics = operation.request().selection().topics();
+        this.dryRun = operation.request().isDryRun();
         this.onFinished = onFinished;
-        this.progress = new UndoProgress(
-                context, operation, "", operation.request().selection().topics());
+        this.progress = new UndoProgress(mirror, operation, topics);
         this.review = new UndoReview(context, operation.request());
     }
 
@@ -62,37 +70,98 @@ final class UndoRun {
     Notice progress() {
         return running.stream()
                 .map(UndoUnit::progress)
-                .min(Comparator.comparing(UndoProgress::step))
+                .min(Comparator.comparing(UndoProgress::phase))
                 .orElse(progress)
                 .notice()
                 .with("finished", finished.isEmpty() ? null : Texts.some(List.copyOf(finished)));
     }
 
     /** Never fails. */
-    CompletableFuture<List<TopicResult>> run() {
-        List<String> names = operation.request().selection().topics();
-        return context.retry(() -> context.plans()
-                        .load()
-                        .thenCompose(loaded -> context.units().load())
-                        .thenCompose(loaded -> context.predecessors().load()))
-                .thenCompose(loaded ->
-                        operation.request().isDryRun() ? completedFuture(null) : progress.awaitRunningSteps(names))
-                .thenCompose(ended -> review.admit(
-                        names.stream().filter(name -> !continues(name)).toList()))
-                .thenCompose(admitted -> {
-                    review.notices().forEach(notes::put);
-                    NavigableSet<String> all = selected();
-                    boolean alike = review.refusals().keySet().containsAll(all)
-                            || (operation.request().isDryRun()
-                                    && review.refusals().isEmpty());
-                    return alike
-                            ? completedFuture(results(all, review.refusals(), null))
-                            : new UndoTies(context, operation.request(), review)
-                                    .units(all)
-                                    .thenCompose(this::runUnits);
-                })
-                .exceptionally(failure ->
-                        results(notes.topics().isEmpty() ? names : selected(), review.refusals(), Causes.of(failure)));
+    CompletableFuture<List<TopicResult>> start() {
+        return new Runner<>(mirror.executor(), this, UndoState.FIRST).start().thenApply(last -> {
+            Collection<String> reported =
+                    last.failure() != null && notes.topics().isEmpty() ? topics : selected();
+            return reported.stream()
+                    .map(name -> results.computeIfAbsent(name, any -> result(name, review.refusals(), last.failure())))
+                    .toList();
+        });
+    }
+
+    @Override
+    public boolean isFinal(UndoState state) {
+        return state.step() == Step.END;
+    }
+
+    @Override
+    public long pauseMs(UndoState state) {
+        return 0;
+    }
+
+    @Override
+    public CompletionStage<UndoState> run(UndoState state, BooleanSupplier current) {
+        return switch (state.step()) {
+            case LOAD -> context.retry(this::load).thenApply(loaded -> state.afterLoad(dryRun));
+            case AWAIT_COMMANDS ->
+                new UndoCommands(context, operation, progress)
+                        .awaitRunning(topics)
+                        .thenApply(ended -> state.afterCommands());
+            case REVIEW ->
+                review().thenApply(reviewed ->
+                        state.afterReview(selected(), review.refusals().keySet(), dryRun));
+            case DIVIDE ->
+                new UndoTies(context, operation.request(), review)
+                        .units(selected())
+                        .thenApply(found -> {
+                            units = found;
+                            return state.afterDivision();
+                        });
+            case RUN_UNITS ->
+                Tasks.all(units.stream().map(this::runUnit).toList()).thenApply(all -> state.afterUnits());
+            case END -> throw new IllegalStateException("The undo has ended");
+        };
+    }
+
+    @Override
+    public Optional<UndoState> onFailure(UndoState state, Throwable failure) {
+        return Optional.of(state.afterFailure(failure));
+    }
+
+    private CompletableFuture<Void> load() {
+        return context.plans()
+                .load()
+                .thenCompose(loaded -> context.units().load())
+                .thenCompose(loaded -> context.predecessors().load());
+    }
+
+    private CompletableFuture<Void> review() {
+        List<String> unreviewed = new ArrayList<>();
+        for (String name : topics) {
+            switch (admission(name)) {
+                case REVIEW -> unreviewed.add(name);
+                case CONTINUE -> {
+                    notes.put(name, dryRun ? List.of(Undos.unfinished(null)) : List.of());
+                    UndoState.conflict(
+                                    context.plans().get(name).orElseThrow(),
+                                    operation.request().toTimeMs())
+                            .ifPresent(cause -> review.refusals().put(name, cause));
+                }
+                case DONE -> notes.put(name, List.of());
+                case SUPERSEDED -> review.refusals().put(name, StatusCode.SUPERSEDED.of());
+                case EXPIRED -> review.refusals().put(name, StatusCode.OPERATION_EXPIRED.of());
+            }
+        }
+        return review.admit(unreviewed).thenRun(() -> review.notices().forEach(notes::put));
+    }
+
+    /** The return of a predecessor is this undo's own change. */
+    private Admission admission(String name) {
+        Optional<TopicRole.Trigger> changedBy = mirror.cluster()
+                .topic(name)
+                .filter(topic -> operation.isResumed() && operation.precedes(topic))
+                .filter(topic -> context.predecessors().reinstated(topic).isEmpty())
+                .map(topic -> topic.role().trigger());
+        return UndoState.admission(
+                context.isUnderWay(name), changedBy, operation.expiry(name).isPresent());
     }
 
     /** Without the topics that a pattern has selected in vain. */
@@ -102,66 +171,24 @@ final class UndoRun {
         return all;
     }
 
-    private CompletableFuture<List<TopicResult>> runUnits(List<List<String>> units) {
-        return Tasks.all(units.stream().map(this::runUnit).toList())
-                .thenApply(all -> all.stream().flatMap(List::stream).toList());
-    }
-
-    private CompletableFuture<List<TopicResult>> runUnit(List<String> names) {
+    private CompletableFuture<Void> runUnit(List<String> names) {
         Map<String, Notice> refusals = new TreeMap<>(review.refusals());
         refusals.keySet().retainAll(names);
-        if (!refusals.isEmpty() || operation.request().isDryRun()) {
-            return completedFuture(results(names, refusals, null));
+        if (!refusals.isEmpty() || dryRun) {
+            names.forEach(name -> results.put(name, result(name, refusals, null)));
+            return completedFuture(null);
         }
         UndoUnit unit = new UndoUnit(context, operation, review, notes, names);
         running.add(unit);
-        return Flow.attempt(unit::run).handle((done, failure) -> {
-            List<TopicResult> results = results(names, Map.of(), failure == null ? null : Causes.of(failure));
+        return unit.start().thenAccept(last -> {
+            names.forEach(name -> results.put(name, result(name, Map.of(), last.failure())));
             running.remove(unit);
             progress = unit.progress();
             if (names.stream().allMatch(this::isDone)) {
                 finished.addAll(names);
                 onFinished.accept(names);
             }
-            return results;
         });
-    }
-
-    /** Whether the topic needs no review, because its undo has begun before, or is refused for what has happened since. */
-    private boolean continues(String name) {
-        if (context.isUnderWay(name)) {
-            UndoPlan plan = context.plans().get(name).orElseThrow();
-            boolean toPoint = operation.request().selection().permits().contains(Permit.TO_POINT);
-            notes.put(name, operation.request().isDryRun() ? List.of(Undos.unfinished(null)) : List.of());
-            if (toPoint && !plan.hasPoint()) {
-                review.refusals()
-                        .put(
-                                name,
-                                StatusCode.UNDO_IMPOSSIBLE.of(
-                                        "reason", "its earlier undo has not finished; repeat that one without --to"));
-            } else if (toPoint && plan.toTimeMs() != operation.request().toTimeMs()) {
-                review.refusals()
-                        .put(
-                                name,
-                                StatusCode.UNDO_IMPOSSIBLE.of(
-                                        "reason",
-                                        "its undo to " + Times.format(plan.toTimeMs())
-                                                + " has not finished; repeat the command without --to to continue that one"));
-            }
-            return true;
-        }
-        Optional<LocalTopic> changed = mirror.cluster()
-                .topic(name)
-                .filter(topic -> operation.isResumed() && operation.precedes(topic))
-                .filter(topic -> context.predecessors().reinstated(topic).isEmpty());
-        if (changed.isPresent() && changed.get().role().trigger() == TopicRole.Trigger.HANDOVER) {
-            notes.put(name, List.of());
-        } else if (changed.isPresent()) {
-            review.refusals().put(name, StatusCode.SUPERSEDED.of());
-        } else if (operation.expiry(name).isPresent()) {
-            review.refusals().put(name, StatusCode.OPERATION_EXPIRED.of());
-        }
-        return notes.topics().contains(name) || review.refusals().containsKey(name);
     }
 
     private boolean isDone(String name) {
@@ -172,38 +199,37 @@ final class UndoRun {
     }
 
     /** @param failure null if there is none */
-    private List<TopicResult> results(Collection<String> names, Map<String, Notice> refusals, Throwable failure) {
-        return names.stream().map(name -> result(name, refusals, failure)).toList();
+    private TopicResult result(String name, Map<String, Notice> refusals, Throwable failure) {
+        boolean underWay = context.isUnderWay(name);
+        return switch (UndoState.outcome(name, refusals.keySet(), dryRun && failure == null, isDone(name), underWay)) {
+            case REFUSED -> TopicResults.invalidState(name, refusals.get(name));
+            case TIED -> {
+                String reason = "the topics are undone together, and "
+                        + refusals.keySet().iterator().next() + " is refused";
+                yield TopicResults.invalidState(
+                        name, underWay ? Undos.unfinished(reason) : StatusCode.UNDO_NOT_BEGUN.of("reason", reason));
+            }
+            case PREVIEWED -> TopicResult.of(name, Errors.NONE, notes.preview(name));
+            case DONE -> TopicResult.of(name, Errors.NONE, notes.outcome(name));
+            case UNFINISHED -> TopicResults.invalidState(name, unfinished(failure));
+            case NOT_BEGUN -> TopicResults.invalidState(name, notBegun(failure));
+        };
     }
 
-    private TopicResult result(String name, Map<String, Notice> refusals, Throwable failure) {
-        Notice cause = failure == null
-                ? null
-                : failure instanceof Halt halt
-                        ? halt.notice()
-                        : StatusCode.UNDO_NOT_BEGUN.of("reason", Texts.reason(failure));
-        if (refusals.containsKey(name)) {
-            return TopicResults.invalidState(name, refusals.get(name));
-        } else if (!refusals.isEmpty() && !isDone(name)) {
-            String reason = "the topics are undone together, and "
-                    + refusals.keySet().iterator().next() + " is refused";
-            return TopicResults.invalidState(
-                    name,
-                    context.isUnderWay(name)
-                            ? Undos.unfinished(reason)
-                            : StatusCode.UNDO_NOT_BEGUN.of("reason", reason));
-        } else if (failure == null && operation.request().isDryRun()) {
-            return TopicResult.of(name, Errors.NONE, notes.preview(name));
-        } else if (isDone(name)) {
-            return TopicResult.of(name, Errors.NONE, notes.outcome(name));
-        } else if (context.isUnderWay(name)) {
-            // The remedy of a step's own failure would not finish the undo.
-            return TopicResults.invalidState(
-                    name,
-                    failure instanceof Halt
-                            ? Undos.unfinished(cause.cause()).with("cause", cause.code())
-                            : Undos.unfinished(failure == null ? null : Texts.reason(failure)));
-        }
-        return TopicResults.invalidState(name, Objects.requireNonNullElse(cause, StatusCode.SUPERSEDED.of()));
+    /** The remedy of a step's own failure would not finish the undo. */
+    private static Notice unfinished(Throwable failure) {
+        return switch (failure) {
+            case null -> Undos.unfinished(null);
+            case Halt halt -> Undos.unfinished(halt.notice().cause()).causedBy(List.of(halt.notice()));
+            default -> Undos.unfinished(Texts.reason(failure));
+        };
+    }
+
+    private static Notice notBegun(Throwable failure) {
+        return switch (failure) {
+            case null -> StatusCode.SUPERSEDED.of();
+            case Halt halt -> halt.notice();
+            default -> StatusCode.UNDO_NOT_BEGUN.of("reason", Texts.reason(failure));
+        };
     }
 }

@@ -158,7 +158,7 @@ public final class Undos {
         Runnable release =
                 context.replacements().hold(operation.request().selection().topics());
         if (operation.request().isDryRun()) {
-            return run.run().whenComplete((results, failure) -> release.run());
+            return run.start().whenComplete((results, failure) -> release.run());
         }
         Running started = new Running(operation.request(), run, new CompletableFuture<>());
         operation.request().selection().topics().forEach(topic -> running.put(topic, started));
@@ -166,7 +166,7 @@ public final class Undos {
         watchUnfinished();
         // A sweep that began earlier must not delete the new plan.
         Stages.forward(
-                sweep().thenCompose(swept -> run.run()).thenCompose(results -> {
+                sweep().thenCompose(swept -> run.start()).thenCompose(results -> {
                     running.values().removeIf(started::equals);
                     release.run();
                     return sweep().thenApply(swept -> withRemaining(results));

@@ -83,7 +83,7 @@ class LogComparerTest {
                 .extracting(Result::equal, Result::difference)
                 .containsExactly(2L, null);
         Result lacking = fixture.result(comparer.range(pair(2), 0, 5), 1_000);
-        assertThat(RecordComparison.offsetOf(lacking.difference())).isEqualTo(2);
+        assertThat(lacking.difference().offset()).isEqualTo(2);
         assertThat(lacking.nextOffset()).isEqualTo(3);
     }
 
@@ -139,8 +139,9 @@ class LogComparerTest {
                 .extracting(Result::equal, Result::difference)
                 .containsExactly(100L, null);
         fixture.client.onFetch(offset -> recordAt(offset, 1));
-        assertThat(RecordComparison.offsetOf(
-                        fixture.result(comparer.lookBack(pair(0), 0, 300)).difference()))
+        assertThat(fixture.result(comparer.lookBack(pair(0), 0, 300))
+                        .difference()
+                        .offset())
                 .isEqualTo(200);
     }
 
@@ -150,8 +151,9 @@ class LogComparerTest {
         log.log().appendMirrored(TemporaryLog.batch(400, 0).build());
         assertThat(fixture.result(comparer.lookBack(pair(0), 300, 400)).difference())
                 .isNull();
-        assertThat(RecordComparison.offsetOf(
-                        fixture.result(comparer.lookBack(pair(0), 290, 400)).difference()))
+        assertThat(fixture.result(comparer.lookBack(pair(0), 290, 400))
+                        .difference()
+                        .offset())
                 .isEqualTo(299);
     }
 }

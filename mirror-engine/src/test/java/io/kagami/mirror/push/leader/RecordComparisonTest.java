@@ -3,11 +3,11 @@ package io.kagami.mirror.push.leader;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.log.core.BatchHeader;
+import io.kagami.mirror.push.core.Divergence;
 import io.kagami.mirror.push.core.PushProgress;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.Codec;
-import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -83,12 +83,14 @@ class RecordComparisonTest {
                 new RecordComparison.Rules(PUSH, shared, true, 0, known, target.length()),
                 new RecordComparison.Local(0, own.length(), -1, 0, offset -> 0, from -> log(own, from)));
 
-        Notice difference = comparison.run(log(target, 0), 0, target.length()).difference();
+        Divergence difference =
+                comparison.run(log(target, 0), 0, target.length()).difference();
 
         assertThat(
                         difference == null
                                 ? "equal"
-                                : difference.code() + " " + difference.values().get("offset"))
+                                : difference.notice().code() + " "
+                                        + difference.notice().values().get("offset"))
                 .isEqualTo(expected);
     }
 
@@ -120,13 +122,14 @@ class RecordComparisonTest {
             String own, String target, long confirmed, StatusCode expected) {
         PushProgress known = new PushProgress(
                 new PushProgress.Origin(0, 0, 0), new PushProgress.Compaction(0, 0, 0), 0, confirmed, 0, 0, null);
-        Notice difference = new RecordComparison(
+        Divergence difference = new RecordComparison(
                         new RecordComparison.Rules(PUSH, 0, true, 0, known, target.length()),
                         new RecordComparison.Local(
                                 0, own.length(), own.length(), 0, offset -> 0, from -> log(own, from)))
                 .run(log(target, 0), 0, target.length())
                 .difference();
-        assertThat(difference).isEqualTo(expected == null ? null : expected.of("offset", 1));
+        assertThat(difference == null ? null : difference.notice())
+                .isEqualTo(expected == null ? null : expected.of("offset", 1));
     }
 
     @ParameterizedTest
@@ -135,12 +138,12 @@ class RecordComparisonTest {
             boolean compactedUpstream, StatusCode expected) {
         PushProgress known = new PushProgress(
                 new PushProgress.Origin(0, 0, 0), new PushProgress.Compaction(0, 0, 0), 0, 0, 0, 0, null);
-        Notice difference = new RecordComparison(
+        Divergence difference = new RecordComparison(
                         new RecordComparison.Rules(PUSH, 0, true, 0, known, 3, compactedUpstream),
                         new RecordComparison.Local(0, 4, -1, 0, offset -> 0, from -> log("a.cd", from)))
                 .run(log("abc", 0), 0, 3)
                 .difference();
-        assertThat(difference.code()).isEqualTo(expected.name());
+        assertThat(difference.notice().code()).isEqualTo(expected.name());
     }
 
     @ParameterizedTest
@@ -162,8 +165,11 @@ class RecordComparisonTest {
                 new RecordComparison.Rules(PUSH, 2, false, 2, known, 2),
                 new RecordComparison.Local(
                         0, own.length(), own.length(), removed, offset -> epoch, from -> log(own, from)));
-        Notice difference = comparison.run(batches, 0, 2).difference();
-        assertThat(difference == null ? null : StatusCode.valueOf(difference.code()))
+        Divergence difference = comparison.run(batches, 0, 2).difference();
+        assertThat(
+                        difference == null
+                                ? null
+                                : StatusCode.valueOf(difference.notice().code()))
                 .isEqualTo(expected);
         assertThat(comparison.onlyOnTarget()).hasSize(expected == null ? 0 : 1);
     }
@@ -176,19 +182,19 @@ class RecordComparisonTest {
                 new RecordComparison.Rules(PUSH, 4, false, 4, known, 4),
                 new RecordComparison.Local(0, 4, 4, 0, offset -> 0, from -> log("a..b", from)));
 
-        Notice difference = comparison.run(log("AXXC", 0), 0, 4).difference();
+        Divergence difference = comparison.run(log("AXXC", 0), 0, 4).difference();
 
-        assertThat(RecordComparison.offsetOf(difference)).isEqualTo(1);
+        assertThat(difference.offset()).isEqualTo(1);
         assertThat(comparison.onlyOnTarget()).extracting(BatchView::baseOffset).containsExactly(1L, 2L, 3L);
     }
 
     private static String outcome(RecordComparison.Rules rules, String own, long removed, String target) {
-        Notice difference = new RecordComparison(
+        Divergence difference = new RecordComparison(
                         rules,
                         new RecordComparison.Local(0, own.length(), -1, removed, offset -> -1, from -> log(own, from)))
                 .run(log(target, 0), 0, target.length())
                 .difference();
-        return difference == null ? "equal" : difference.code() + " " + RecordComparison.offsetOf(difference);
+        return difference == null ? "equal" : difference.notice().code() + " " + difference.offset();
     }
 
     private static PushProgress progress(long common, long leastCompacted, long mostCompacted) {

@@ -219,12 +219,7 @@ public record HandoverState(
             return Optional.of(finish(List.of(), nowMs));
         }
         return seen.stream()
-                .flatMap(topic -> topic
-                        .push()
-                        .failure()
-                        .map(cause -> cause.with(
-                                Notice.SUBJECTS, cause.values().get(Notice.SUBJECTS) + " of " + topic.name()))
-                        .stream())
+                .flatMap(topic -> topic.push().failureOf(topic.name()).stream())
                 .findFirst()
                 .or(() -> seen.stream().anyMatch(topic -> topic.push().paused())
                         ? Optional.of(StatusCode.TOPIC_PAUSED.of())

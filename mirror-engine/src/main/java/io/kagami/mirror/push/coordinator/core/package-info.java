@@ -1,2 +1,2 @@
-/** The decisions of a handover, without clock, I/O or threads. */
+/** The steps that begin a push and hand it over, and the decisions between them, without clock, I/O or threads. */
 package io.kagami.mirror.push.coordinator.core;
