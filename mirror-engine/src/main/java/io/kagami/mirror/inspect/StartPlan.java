@@ -338,7 +338,7 @@ public final class StartPlan {
                 mirror.destinationConfigs(mirror.cluster().configs().overrides(topic))
                         .synced(wanted, accepted)
                         .differences(wanted, accepted, StatusCode.CONFIG_WOULD_BE_HELD::about)
-                        .forEach(notice -> differences.add(notice, topic));
+                        .forEach(each -> differences.add(each.notice(), topic));
             }
         }
         findings.addAll(differences.as(Severity.WARNING, FindingKind.CONFIG));

@@ -17,7 +17,6 @@ import io.kagami.mirror.sync.acls.AclSync;
 import io.kagami.mirror.sync.acls.SourceAccounts;
 import io.kagami.mirror.sync.configs.ConfigSync;
 import io.kagami.mirror.sync.configs.GroupConfigSync;
-import io.kagami.mirror.sync.configs.core.Offloading;
 import io.kagami.mirror.sync.core.GroupProblems;
 import io.kagami.mirror.sync.covered.Coverage;
 import io.kagami.mirror.sync.covered.CoveredOffsets;
@@ -338,10 +337,17 @@ public final class Syncs {
         List<MirrorFinding> findings = new ArrayList<>();
         add(findings, Severity.UNKNOWN, FindingKind.SYNC, problems(topics));
         List<String> known = topics.stream().filter(configSync::isKnown).toList();
-        Map<Boolean, List<Notice>> expected = configSync.differences(known, Integer.MAX_VALUE).stream()
-                .collect(Collectors.partitioningBy(this::isExpected));
-        add(findings, Severity.ERROR, FindingKind.CONFIG, expected.get(false));
-        add(findings, Severity.WARNING, FindingKind.CONFIG, expected.get(true));
+        Collection<String> keys = mirror.cluster().configs().names();
+        add(
+                findings,
+                Severity.ERROR,
+                FindingKind.CONFIG,
+                configSync.differences(known, each -> !each.isExpected(keys)));
+        add(
+                findings,
+                Severity.WARNING,
+                FindingKind.CONFIG,
+                configSync.differences(known, each -> each.isExpected(keys)));
         add(findings, Severity.WARNING, FindingKind.CONFIG, groupConfigs.denials());
         add(findings, Severity.WARNING, FindingKind.CONFIG, groupConfigs.localChoices(topics));
         findings.addAll(groupFindings(topics));
@@ -397,15 +403,6 @@ public final class Syncs {
         return topics.isEmpty()
                 ? Stream.empty()
                 : groupFindings(topics).stream().map(MirrorFinding::notice).distinct();
-    }
-
-    /** Whether the topic config is excluded, or belongs to a feature that this cluster does not have. */
-    private boolean isExpected(Notice difference) {
-        String key = difference.values().get("config");
-        return difference.is(StatusCode.CONFIG_EXCLUDED)
-                || (difference.is(StatusCode.CONFIG_REFUSED)
-                        && (key.equals(Offloading.ENABLE)
-                                || !mirror.cluster().configs().names().contains(key)));
     }
 
     private static void add(List<MirrorFinding> findings, Severity severity, FindingKind kind, List<Notice> notices) {

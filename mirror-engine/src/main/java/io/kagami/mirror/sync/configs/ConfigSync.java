@@ -13,6 +13,7 @@ import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceConfigs;
 import io.kagami.mirror.source.SourceConfigs.Problem;
 import io.kagami.mirror.status.Findings;
+import io.kagami.mirror.sync.configs.core.ConfigDifference;
 import io.kagami.mirror.sync.configs.core.ConfigRules;
 import io.kagami.mirror.sync.configs.core.ConfigRules.Action;
 import io.kagami.mirror.sync.configs.core.DestinationConfigs;
@@ -41,7 +42,9 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -218,24 +221,25 @@ public final class ConfigSync {
 
     /** The configs of the topic that are not known to equal the source's. Also valid after the topic has stopped. */
     public List<Notice> differences(String topic) {
-        return differences(topic, inputs(topic));
+        return differences(topic, inputs(topic), any -> true);
     }
 
-    private List<Notice> differences(String topic, Inputs inputs) {
+    private List<Notice> differences(String topic, Inputs inputs, Predicate<ConfigDifference> which) {
         DestinationConfigs destination = mirror.destinationConfigs(inputs.overrides());
-        List<Notice> differences = new ArrayList<>();
+        List<ConfigDifference> differences = new ArrayList<>();
+        Consumer<Notice> add = notice -> differences.add(ConfigDifference.of(notice));
         boolean active = inputs.active();
         if (inputs.denied()) {
-            differences.add((active ? StatusCode.CONFIGS_DENIED : StatusCode.CONFIGS_WERE_DENIED).of());
+            add.accept((active ? StatusCode.CONFIGS_DENIED : StatusCode.CONFIGS_WERE_DENIED).of());
         } else if (inputs.source().isEmpty()) {
-            differences.add(StatusCode.CONFIGS_NOT_READ.of());
+            add.accept(StatusCode.CONFIGS_NOT_READ.of());
         }
         List<String> placeholders = RetentionRules.placeholderKeys(destination).stream()
                 .map(key -> key + "=" + destination.value(key))
                 .toList();
         if (!placeholders.isEmpty()) {
             StatusCode code = active ? StatusCode.PLACEHOLDERS : StatusCode.PLACEHOLDERS_REMAIN;
-            differences.add(code.of("configs", String.join(", ", placeholders)));
+            add.accept(code.of("configs", String.join(", ", placeholders)));
         }
         Function<String, Notice> held = change -> active
                 ? mirror.config()
@@ -245,36 +249,44 @@ public final class ConfigSync {
         inputs.source().ifPresent(last -> differences.addAll(baseline(inputs).differences(last, acceptsAll(), held)));
         HeldRecords reverted = reverted(inputs);
         if (reverted.any()) {
-            differences.add(held.apply(
+            add.accept(held.apply(
                             "the removal of records that the source may have " + reverted.participle() + " by mistake")
                     .with("records", reverted.participle()));
         }
         if (!active && inputs.marked().any()) {
-            differences.add(inputs.marked().afterStop());
+            add.accept(inputs.marked().afterStop());
         }
         if (!active) {
-            SourcePolicy.suspension(destination).ifPresent(differences::add);
+            SourcePolicy.suspension(destination).ifPresent(add);
         }
-        return differences.stream().map(notice -> notice.map(Printable::text)).toList();
+        return differences.stream()
+                .filter(which)
+                .map(each -> each.notice().map(Printable::text))
+                .toList();
     }
 
     /** Topics with the same difference share a notice. */
-    public List<Notice> differences(Collection<String> topics, int limit) {
+    public List<Notice> differences(Collection<String> topics, Predicate<ConfigDifference> which) {
         Findings shared = new Findings();
         Map<Inputs, List<Notice>> known = new HashMap<>();
         for (String topic : topics) {
-            List<Notice> alike = known.computeIfAbsent(inputs(topic), inputs -> differences(topic, inputs));
+            List<Notice> alike = known.computeIfAbsent(inputs(topic), inputs -> differences(topic, inputs, which));
             boolean namesTopic = alike.stream().anyMatch(notice -> notice.is(StatusCode.CONFIG_HELD));
-            (namesTopic ? differences(topic) : alike).forEach(notice -> shared.add(notice, topic));
+            (namesTopic ? differences(topic, inputs(topic), which) : alike)
+                    .forEach(notice -> shared.add(notice, topic));
         }
-        List<Notice> all = shared.notices("topics");
-        return all.size() <= limit
+        return shared.notices("topics");
+    }
+
+    private List<Notice> firstDifferences(Collection<String> topics) {
+        List<Notice> all = differences(topics, any -> true);
+        return all.size() <= NOTES_MAX
                 ? all
                 : Stream.concat(
-                                all.stream().limit(limit),
+                                all.stream().limit(NOTES_MAX),
                                 Stream.of(StatusCode.SYNC_NOTE.of(
                                         "reason",
-                                        (all.size() - limit)
+                                        (all.size() - NOTES_MAX)
                                                 + " more configs; a failover with --dry-run lists them by topic")))
                         .toList();
     }
@@ -678,7 +690,7 @@ public final class ConfigSync {
                 }
             }
             heldFirst.addAll(others);
-            List<Notice> notes = differences(heldFirst, NOTES_MAX);
+            List<Notice> notes = firstDifferences(heldFirst);
             mirror.meters().configsHeld(held, reverted);
             problems = troubles.stream().collect(Collectors.groupingBy(each -> Optional.ofNullable(each.topic())));
             // A deleted topic does not fail the sync of the others.
@@ -700,13 +712,11 @@ public final class ConfigSync {
 
     /** What a round would report about these topics. */
     public List<Notice> notes(List<LocalTopic> topics) {
-        return differences(
-                topics.stream()
-                        .map(LocalTopic::name)
-                        .filter(topic -> isActive(topic)
-                                || growsAfterStop(mirror.cluster().configs().overrides(topic)))
-                        .toList(),
-                NOTES_MAX);
+        return firstDifferences(topics.stream()
+                .map(LocalTopic::name)
+                .filter(topic -> isActive(topic)
+                        || growsAfterStop(mirror.cluster().configs().overrides(topic)))
+                .toList());
     }
 
     /** A topic that stays on the disks against the mirror's filter is no difference for applications, but can fill them. */

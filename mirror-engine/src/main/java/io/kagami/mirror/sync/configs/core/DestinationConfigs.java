@@ -105,21 +105,30 @@ public record DestinationConfigs(
     }
 
     /**
-     * One notice for each held or refused change, and for each other value whose difference an application can notice.
+     * One for each held or refused change, and for each other value whose difference an application can notice.
      *
      * @param held makes the notice for a held change from its description
      */
-    public List<Notice> differences(EffectiveConfigs source, boolean accepted, Function<String, Notice> held) {
-        List<Notice> differences = new ArrayList<>();
+    public List<ConfigDifference> differences(
+            EffectiveConfigs source, boolean accepted, Function<String, Notice> held) {
+        List<ConfigDifference> differences = new ArrayList<>();
         Set<String> named = new HashSet<>();
         for (Change change : changes(source, accepted)) {
             if (change.action() != Action.APPLY) {
                 named.add(change.key());
                 differences.add(
                         change.action() == Action.HELD
-                                ? held.apply(change.why()).with("config", change.key())
-                                : StatusCode.CONFIG_REFUSED.of(
-                                        "config", change.key(), "source", change.value(), "reason", change.why()));
+                                ? ConfigDifference.of(held.apply(change.why()).with("config", change.key()))
+                                : new ConfigDifference(
+                                        StatusCode.CONFIG_REFUSED.of(
+                                                "config",
+                                                change.key(),
+                                                "source",
+                                                change.value(),
+                                                "reason",
+                                                change.why()),
+                                        false,
+                                        change.key()));
             }
         }
         new TreeMap<>(source.values()).forEach((key, wanted) -> {
@@ -130,8 +139,9 @@ public record DestinationConfigs(
                     && !named.contains(key)
                     && !wanted.trim().equals(actual)) {
                 StatusCode code = excluded.test(key) ? StatusCode.CONFIG_EXCLUDED : StatusCode.CONFIG_DIFFERS;
-                differences.add(
-                        code.of("config", key, "source", wanted, "destination", actual == null ? "unset" : actual));
+                Notice notice =
+                        code.of("config", key, "source", wanted, "destination", actual == null ? "unset" : actual);
+                differences.add(new ConfigDifference(notice, excluded.test(key), null));
             }
         });
         return differences;

@@ -63,7 +63,7 @@ class EffectiveConfigsTest {
         EffectiveConfigs source = EffectiveConfigs.of(configs(inherited), Set.of());
         DestinationConfigs topic = destination("", "");
         assertThat(topic.differences(source, false, StatusCode.CONFIG_NOT_APPLIED::about))
-                .map(notice -> notice.code() + " " + notice.values())
+                .map(each -> each.notice().code() + " " + each.notice().values())
                 .isEqualTo(expected.isEmpty() ? List.of() : List.of(expected));
         assertThat(RetentionRules.mayClean(topic, source)).isEqualTo(mayClean);
     }
