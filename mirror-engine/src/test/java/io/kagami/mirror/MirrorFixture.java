@@ -2,16 +2,20 @@ package io.kagami.mirror;
 
 import static io.kagami.mirror.Ports.port;
 import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.config.EngineOptions;
 import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.config.Settings;
 import io.kagami.mirror.core.Feature;
+import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.role.TopicRole;
 import io.kagami.mirror.core.role.TopicRole.Refill;
 import io.kagami.mirror.core.role.TopicRole.Trigger;
+import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.loop.ManualLoop;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.meters.MirrorMeters;
 import io.kagami.mirror.peer.LeaderCalls;
 import io.kagami.mirror.peer.MirrorPeers;
@@ -33,8 +37,12 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.ports.SavedRanges;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.mirror.status.Statuses;
 import io.kagami.protocol.Causes;
+import io.kagami.protocol.status.StatusCode;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -47,6 +55,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -79,6 +89,12 @@ public final class MirrorFixture {
     public final Map<String, String> overrides = new HashMap<>();
 
     public boolean hostsReplicas = true;
+    public CompletableFuture<Void> catchUp = completedFuture(null);
+
+    /** Of all tables of the {@link FailoverStore}. */
+    public final Map<String, ByteBuffer> rows = new TreeMap<>();
+
+    public boolean storesRows = true;
 
     public final Set<Feature> missingFeatures = new HashSet<>();
     public final Map<String, Function<Object[], Object>> cluster = new HashMap<>();
@@ -120,7 +136,7 @@ public final class MirrorFixture {
                         "released",
                         any -> false,
                         "catchUp",
-                        any -> completedFuture(null)));
+                        any -> catchUp));
         LocalConfigs localConfigs = port(
                 LocalConfigs.class,
                 Map.of(
@@ -139,6 +155,19 @@ public final class MirrorFixture {
         cluster.put("topicsOf", any -> List.copyOf(topics.values()));
         cluster.put("hasForwardedTopic", any -> topics.values().stream().anyMatch(LocalTopic::isForwarded));
         local.put("sourceStart", any -> null);
+        Map<Object, Object> facts = new HashMap<>();
+        synced.put(
+                "last",
+                arguments -> Stream.ofNullable(facts.get(arguments[1]))
+                        .mapToLong(Long.class::cast)
+                        .findAny());
+        synced.put("put", arguments -> Stages.after(() -> facts.putAll((Map<?, ?>) arguments[1])));
+        failovers.put(
+                "load",
+                any -> completedFuture(rows.keySet().stream()
+                        .collect(Collectors.toMap(
+                                name -> name, name -> rows.get(name).duplicate()))));
+        failovers.put("write", arguments -> write((Map<?, ?>) arguments[2]));
         pushes.put("find", any -> Optional.empty());
         pushes.put("readers", any -> (Executor) Runnable::run);
         leader.put("clockMs", any -> completedFuture(loop.nowMs()));
@@ -165,6 +194,32 @@ public final class MirrorFixture {
         source = new SourceCluster(mirror, client, "source", other -> {});
         leaders = new PartitionLeaders(mirror, port(MirrorPeers.class, "on", any -> port(LeaderCalls.class, leader)));
         addTopic("t", 1);
+    }
+
+    private CompletableFuture<Void> write(Map<?, ?> changes) {
+        if (!storesRows) {
+            return failedFuture(new Refused(Errors.NOT_COORDINATOR.code(), "the coordinator has changed"));
+        }
+        changes.forEach((name, row) -> rows.compute((String) name, (same, before) -> (ByteBuffer) row));
+        return completedFuture(null);
+    }
+
+    /** The role of a topic after a failover with these options, or after a drain if they have {@link Permit#DRAIN}. */
+    public static TopicRole stopped(Permit... options) {
+        return new TopicRole.Writable(
+                new TopicRole.Stop("m", List.of(options).contains(Permit.DRAIN), false, false, Set.of(options)), null);
+    }
+
+    /** What the leader reports from now on. */
+    public void report(PartitionStatus... statuses) {
+        leader.put("statuses", any -> completedFuture(Statuses.snapshot(statuses)));
+    }
+
+    /** The code with which the stage has halted, or null if it has succeeded. */
+    public StatusCode halt(CompletionStage<?> stage) {
+        return result(stage.handle((value, failure) -> failure == null
+                ? null
+                : StatusCode.valueOf(((Halt) Causes.of(failure)).notice().code())));
     }
 
     public void configure(String key, String value) {

@@ -4,12 +4,20 @@ import static io.kagami.mirror.Ports.port;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.OffsetRules.EpochAnswer;
+import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
+import io.kagami.protocol.MirrorMessages.MirrorDescription;
+import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
+import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.client.ClusterClient;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.client.Node;
 import io.kagami.protocol.client.Reply;
 import io.kagami.protocol.client.UnsupportedApi;
+import io.kagami.protocol.client.UnusableListing;
+import io.kagami.protocol.codec.PrivateMessages;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -20,6 +28,7 @@ import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.function.LongFunction;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
@@ -37,6 +46,10 @@ import org.apache.kafka.common.message.ListOffsetsResponseData;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup;
+import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
+import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData;
+import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData.EpochEndOffset;
+import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData.OffsetForLeaderTopicResult;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -61,6 +74,9 @@ public final class StubSource implements ClusterClient {
     public final Map<String, Long> groups = new TreeMap<>();
 
     public final List<FetchPartition> fetches = new ArrayList<>();
+    /** Metadata then has only the topics that a request names. */
+    public boolean tooLargeToList;
+
     public Errors configsError = Errors.NONE;
 
     /** For the partitions without an offset. */
@@ -79,14 +95,19 @@ public final class StubSource implements ClusterClient {
     StubSource() {
         on(ListOffsetsRequestData.class, this::listOffsets);
         on(DescribeConfigsRequestData.class, this::describeConfigs);
-        on(ListGroupsRequestData.class, request -> new ListGroupsResponseData()
-                .setGroups(groups.keySet().stream()
-                        .map(group -> new ListedGroup().setGroupId(group).setProtocolType("consumer"))
-                        .toList()));
-        on(OffsetFetchRequestData.class, request -> new OffsetFetchResponseData()
-                .setGroups(request.groups().stream()
-                        .map(group -> offsetsOf(group.groupId()))
-                        .toList()));
+        on(
+                ListGroupsRequestData.class,
+                request -> new ListGroupsResponseData()
+                        .setGroups(groups.keySet().stream()
+                                .map(group ->
+                                        new ListedGroup().setGroupId(group).setProtocolType("consumer"))
+                                .toList()));
+        on(
+                OffsetFetchRequestData.class,
+                request -> new OffsetFetchResponseData()
+                        .setGroups(request.groups().stream()
+                                .map(group -> offsetsOf(group.groupId()))
+                                .toList()));
     }
 
     /** An exception of the handler fails the request. */
@@ -172,12 +193,23 @@ public final class StubSource implements ClusterClient {
 
     @Override
     public CompletableFuture<ClusterMetadata> metadata(Collection<String> names) {
-        return completedFuture(lastMetadata());
+        if (!tooLargeToList) {
+            return completedFuture(lastMetadata());
+        } else if (names == null) {
+            return failedFuture(new UnusableListing("the response is too large"));
+        }
+        Map<String, ClusterMetadata.Topic> named = new TreeMap<>(topics);
+        named.keySet().retainAll(names);
+        return completedFuture(metadataOf(named));
     }
 
     @Override
     public ClusterMetadata lastMetadata() {
-        return new ClusterMetadata("source", NODE.id(), Map.of(NODE.id(), NODE), Map.copyOf(topics), true);
+        return metadataOf(topics);
+    }
+
+    private static ClusterMetadata metadataOf(Map<String, ClusterMetadata.Topic> shown) {
+        return new ClusterMetadata("source", NODE.id(), Map.of(NODE.id(), NODE), Map.copyOf(shown), true);
     }
 
     @Override
@@ -218,4 +250,47 @@ public final class StubSource implements ClusterClient {
 
     @Override
     public void close() {}
+
+    /** @param ends the response to OffsetForLeaderEpoch for t-0, by the requested epoch */
+    public void endEpochs(IntFunction<EpochAnswer> ends) {
+        on(OffsetForLeaderEpochRequestData.class, request -> {
+            EpochAnswer end =
+                    ends.apply(request.topics().find("t").partitions().get(0).leaderEpoch());
+            var row = new EpochEndOffset().setLeaderEpoch(end.epoch()).setEndOffset(end.endOffset());
+            var response = new OffsetForLeaderEpochResponseData();
+            response.topics().add(new OffsetForLeaderTopicResult().setTopic("t").setPartitions(List.of(row)));
+            return response;
+        });
+    }
+
+    /** The source is a Kagami cluster with a mirror of the topic "t". */
+    public void mirrorFrom(String clusterId, Desired state) {
+        MirrorTopicDescription topic =
+                new MirrorTopicDescription("t", MirrorFixture.TOPIC_ID, state.name(), List.of(), List.of());
+        describeMirrors(
+                Errors.NONE,
+                List.of(new MirrorDescription(
+                        "upstream",
+                        (short) 0,
+                        null,
+                        clusterId,
+                        null,
+                        null,
+                        List.of(topic),
+                        List.of(),
+                        0,
+                        List.of(),
+                        null,
+                        null,
+                        List.of(),
+                        List.of())));
+    }
+
+    public void describeMirrors(Errors error, List<MirrorDescription> mirrors) {
+        ApiMessage response = PrivateMessages.response(
+                PrivateApi.DESCRIBE_CLUSTER_MIRRORS,
+                new DescribeClusterMirrorsResponse(error.code(), null, "source", mirrors, List.of(), List.of()));
+        // Requests and responses of the private APIs have the same class.
+        on(response.getClass(), request -> response);
+    }
 }

@@ -21,7 +21,6 @@ import io.kagami.mirror.source.SourceKey;
 import io.kagami.mirror.status.Findings;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
-import io.kagami.mirror.sync.Syncs;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorTopicsResponse;
@@ -35,6 +34,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
@@ -46,7 +46,7 @@ public final class TopicVerification {
     private final MirrorContext mirror;
     private final SourceCluster source;
     private final PartitionLeaders leaders;
-    private final Syncs syncs;
+    private final Function<List<String>, CompletableFuture<List<MirrorFinding>>> syncs;
     private final TopicSelection selection;
 
     private final List<MirrorFinding> findings = new ArrayList<>();
@@ -57,11 +57,12 @@ public final class TopicVerification {
     /** Where the stop of each failed-over partition ended mirroring. Later records are the destination's own. */
     private final Map<MirrorPartition, Long> mirroredEnds = new HashMap<>();
 
+    /** @param syncs compares the configs, group offsets and ACLs of these topics */
     public TopicVerification(
             MirrorContext mirror,
             SourceCluster source,
             PartitionLeaders leaders,
-            Syncs syncs,
+            Function<List<String>, CompletableFuture<List<MirrorFinding>>> syncs,
             TopicSelection selection) {
         this.mirror = mirror;
         this.source = source;
@@ -162,7 +163,7 @@ public final class TopicVerification {
                 ? completedFuture(null)
                 : DeletedKeys.find(mirror, source, ranges)
                         .thenAccept(findings::addAll)
-                        .thenCompose(found -> syncs.compare(active))
+                        .thenCompose(found -> syncs.apply(active))
                         .thenAccept(findings::addAll);
     }
 

@@ -2,6 +2,7 @@ package io.kagami.mirror.operation;
 
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.loop.MirrorExecutor;
+import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.status.MirrorOperation;
 import java.util.List;
 import java.util.Set;
@@ -9,6 +10,16 @@ import java.util.Set;
 /** Creates operations for the tests of other packages. */
 public final class Operations {
     private Operations() {}
+
+    public static Operation begin(MirrorExecutor clock, OperationRequest request) {
+        return new Operation(clock, request, null);
+    }
+
+    /** Ends the operation. */
+    public static List<TopicResult> results(Operation operation) {
+        operation.finish();
+        return operation.outcome().toCompletableFuture().join().result().topics();
+    }
 
     public static Operation drain(MirrorExecutor clock, String topic) {
         return new Operation(

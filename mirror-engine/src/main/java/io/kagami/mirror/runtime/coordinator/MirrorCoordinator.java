@@ -455,7 +455,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
             return pushes.verify(selection.pushed());
         }
         mirror.refuseIfFrozen();
-        return new TopicVerification(mirror, source, leaders, syncs, selection)
+        return new TopicVerification(mirror, source, leaders, syncs::compare, selection)
                 .run()
                 .thenCombine(
                         pushes.verify(selection.pushed()),

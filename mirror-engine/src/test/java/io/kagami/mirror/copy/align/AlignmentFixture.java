@@ -17,7 +17,6 @@ import io.kagami.mirror.copy.start.core.StartOffsets;
 import io.kagami.mirror.core.Cuts;
 import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.core.LastPosition;
-import io.kagami.mirror.core.OffsetRules.EpochAnswer;
 import io.kagami.mirror.core.Origin;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Permit;
@@ -50,13 +49,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import java.util.function.IntFunction;
 import java.util.stream.Stream;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
-import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
-import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData;
-import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData.EpochEndOffset;
-import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData.OffsetForLeaderTopicResult;
 import org.apache.kafka.common.protocol.Errors;
 
 /** A partition whose log has the offsets 0 to 4, one per batch, as its source has. At first, the source does not serve OffsetForLeaderEpoch. */
@@ -209,18 +203,6 @@ final class AlignmentFixture {
     void sourceDiffersFrom(long first) {
         node.client.onFetch(offset -> StubSource.records(
                 TemporaryLog.batch(offset, offset < first ? 0 : 1).build()));
-    }
-
-    /** @param ends the response to OffsetForLeaderEpoch, by the requested epoch */
-    void sourceEndsEpochs(IntFunction<EpochAnswer> ends) {
-        node.client.on(OffsetForLeaderEpochRequestData.class, request -> {
-            EpochAnswer end =
-                    ends.apply(request.topics().find("t").partitions().get(0).leaderEpoch());
-            var row = new EpochEndOffset().setLeaderEpoch(end.epoch()).setEndOffset(end.endOffset());
-            var response = new OffsetForLeaderEpochResponseData();
-            response.topics().add(new OffsetForLeaderTopicResult().setTopic("t").setPartitions(List.of(row)));
-            return response;
-        });
     }
 
     void sourceStartsAt(long offset) {

@@ -198,7 +198,7 @@ class AlignmentTest {
             Origin origin, Permit permit, boolean follows, String outcome, long endOffset, String entries) {
         fixture.command(origin, permit);
         fixture.followUncleanElections(follows);
-        fixture.sourceEndsEpochs(epoch -> new EpochAnswer(0, 3));
+        fixture.node.client.endEpochs(epoch -> new EpochAnswer(0, 3));
         alignment.align(part);
 
         fixture.assertEnds(outcome, 0, endOffset, entries);
@@ -213,7 +213,7 @@ class AlignmentTest {
     })
     void aNewLeaderIsFetchedFromOnlyIfItsEpochCoversTheLog(int epoch, long epochEnd, boolean follows, String outcome) {
         fixture.followUncleanElections(follows);
-        fixture.sourceEndsEpochs(requested -> new EpochAnswer(epoch, epochEnd));
+        fixture.node.client.endEpochs(requested -> new EpochAnswer(epoch, epochEnd));
         alignment.newLeader(part);
 
         fixture.assertEnds(outcome, 0, 5, "");
@@ -223,7 +223,7 @@ class AlignmentTest {
     @Test
     void recordsThatWereRewrittenInTheSameEpochDiverge() {
         fixture.command(Origin.ALIGNMENT);
-        fixture.sourceEndsEpochs(epoch -> new EpochAnswer(0, 5));
+        fixture.node.client.endEpochs(epoch -> new EpochAnswer(0, 5));
         fixture.sourceDiffersFrom(3);
         alignment.align(part);
 

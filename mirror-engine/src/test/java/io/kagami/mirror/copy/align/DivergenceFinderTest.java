@@ -66,8 +66,9 @@ class DivergenceFinderTest {
         });
 
         assertThat(find())
-                .isInstanceOfSatisfying(DivergenceFinder.Found.Point.class, point -> assertThat(point.common())
-                        .isEqualTo(common));
+                .isInstanceOfSatisfying(
+                        DivergenceFinder.Found.Point.class,
+                        point -> assertThat(point.common()).isEqualTo(common));
     }
 
     @Test
@@ -93,7 +94,7 @@ class DivergenceFinderTest {
     void anEmptyLogWithoutEpochsDivergesIfTheSourceEndsBelowIt(long sourceEnd, long common, boolean unproven) {
         fixture.position = AlignmentFixture.log(5, 5);
         fixture.sourceStartsAt(2);
-        fixture.sourceEndsEpochs(epoch -> new EpochAnswer(epoch, sourceEnd));
+        fixture.node.client.endEpochs(epoch -> new EpochAnswer(epoch, sourceEnd));
 
         assertThat(find()).isEqualTo(new Point(common, common, 2, unproven));
     }
@@ -104,7 +105,7 @@ class DivergenceFinderTest {
         fixture.node.local.put(
                 "endOfEpoch",
                 arguments -> Optional.of((int) arguments[1] < 2 ? new EpochEnd(0, 3) : new EpochEnd(2, 5)));
-        fixture.sourceEndsEpochs(epoch -> epoch == 0 ? new EpochAnswer(0, 2) : new EpochAnswer(1, 9));
+        fixture.node.client.endEpochs(epoch -> epoch == 0 ? new EpochAnswer(0, 2) : new EpochAnswer(1, 9));
 
         assertThat(find()).isEqualTo(new Point(2, 2, 0, false));
     }
@@ -120,7 +121,7 @@ class DivergenceFinderTest {
     @Test
     void onlyADigestProvesADivergenceAtTheLogStartOffset() {
         fixture.position = AlignmentFixture.log(2, 5);
-        fixture.sourceEndsEpochs(epoch -> new EpochAnswer(0, 2));
+        fixture.node.client.endEpochs(epoch -> new EpochAnswer(0, 2));
         assertThat(find()).isEqualTo(new Point(0, 0, 0, true));
 
         fixture.keepDigest();
@@ -129,7 +130,7 @@ class DivergenceFinderTest {
 
     @Test
     void aDivergenceInsideABatchTakesTheWholeBatch() {
-        fixture.sourceEndsEpochs(epoch -> new EpochAnswer(0, 3));
+        fixture.node.client.endEpochs(epoch -> new EpochAnswer(0, 3));
         fixture.node.local.put("endIfTruncated", any -> completedFuture(2L));
 
         assertThat(find()).isEqualTo(new Point(3, 2, 0, false));

@@ -13,11 +13,6 @@ import io.kagami.mirror.core.role.TopicRole;
 import io.kagami.mirror.cut.coordinator.core.ProvenCut;
 import io.kagami.mirror.cut.core.PartitionCut;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
-import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
-import io.kagami.protocol.MirrorMessages.MirrorDescription;
-import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
-import io.kagami.protocol.PrivateApi;
-import io.kagami.protocol.codec.PrivateMessages;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import java.util.Map;
@@ -26,7 +21,6 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -168,36 +162,12 @@ class CutKeeperTest {
         assertThat(stored.isEmpty()).isTrue();
     }
 
-    private void sourceMirrorsTheTopic(Desired state) {
-        MirrorTopicDescription topic = new MirrorTopicDescription("t", TOPIC_ID, state.name(), List.of(), List.of());
-        MirrorDescription upstream = new MirrorDescription(
-                "upstream",
-                (short) 0,
-                null,
-                "origin",
-                null,
-                null,
-                List.of(topic),
-                List.of(),
-                0,
-                List.of(),
-                null,
-                null,
-                List.of(),
-                List.of());
-        ApiMessage response = PrivateMessages.response(
-                PrivateApi.DESCRIBE_CLUSTER_MIRRORS,
-                new DescribeClusterMirrorsResponse((short) 0, null, "source", List.of(upstream), List.of(), List.of()));
-        // Requests and responses of the private APIs have the same class.
-        fixture.client.on(response.getClass(), request -> response);
-    }
-
     @Test
     void aSourceThatMirrorsTheTopicItselfEndsTheCut() {
-        sourceMirrorsTheTopic(Desired.STOPPED);
+        fixture.client.mirrorFrom("origin", Desired.STOPPED);
         node.run(20_000);
         assertThat(stored.isEmpty()).isFalse();
-        sourceMirrorsTheTopic(Desired.MIRRORING);
+        fixture.client.mirrorFrom("origin", Desired.MIRRORING);
         node.run(20_000);
         assertThat(stored.isEmpty()).isTrue();
         node.assertObstacle(StatusCode.CUT_SOURCE_IS_MIRROR);

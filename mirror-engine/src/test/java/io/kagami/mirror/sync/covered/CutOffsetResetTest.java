@@ -1,0 +1,89 @@
+package io.kagami.mirror.sync.covered;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.mirror.MirrorFixture;
+import io.kagami.mirror.cut.core.GroupOffsets;
+import io.kagami.mirror.cut.core.GroupRows;
+import io.kagami.mirror.loop.Stages;
+import io.kagami.mirror.sync.offsets.core.SyncedOffset;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** See {@link StoppingGroup}. */
+class CutOffsetResetTest {
+    private final StoppingGroup group = new StoppingGroup();
+    private final MirrorFixture fixture = group.fixture;
+    private final List<CutOffsetReset.Outcome> outcomes = new ArrayList<>();
+
+    private CompletableFuture<Void> reset(Long atCut, boolean transactional, boolean isNew, boolean last) {
+        GroupRows cut = GroupRows.of(Stream.ofNullable(atCut)
+                .map(offset -> new GroupOffsets("g", "t", transactional, Map.of(0, StoppingGroup.position(offset)))));
+        return new CutOffsetReset(fixture.mirror, fixture.leaders, group.synced, cut, id -> isNew, topic -> false)
+                .run(List.of(StoppingGroup.LOG), last, outcome -> Stages.after(() -> outcomes.add(outcome)));
+    }
+
+    private List<String> problems() {
+        return outcomes.stream()
+                .map(outcome ->
+                        outcome.problem() == null ? "" : outcome.problem().code())
+                .toList();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "5, true, 8, 8, false, false, 5", "5, true, 8, 9, false, false, 5", "5, true, , -1, false, false, 5",
+                "11, true, 15, 8, false, false, 10", "1, true, 8, 8, false, false, 2",
+        "5, false, 8, 8, false, false, 5", "5, false, 8, 9, false, false, 9", "5, false, 8, 11, false, false, 10",
+                "5, false, 8, 8, true, false, 8", "5, false, , 7, false, false, 7",
+        ", false, 8, 8, false, true, 2", ", false, 8, 8, false, false, -1", ", false, , 7, false, false, 7"
+    })
+    void aGroupGetsItsOffsetAtTheCutUnlessItHasMovedHereWithoutTransactions(
+            Long atCut,
+            boolean transactional,
+            Long onSource,
+            long current,
+            boolean subscribed,
+            boolean isNew,
+            long expected) {
+        Optional.ofNullable(onSource).ifPresent(offset -> group.sync(offset, SyncedOffset.State.SYNCED));
+        group.offset = current;
+        group.subscribed = subscribed;
+        assertThat(fixture.halt(reset(atCut, transactional, isNew, false))).isNull();
+        assertThat(group.offset).isEqualTo(expected);
+        assertThat(outcomes).containsExactly(new CutOffsetReset.Outcome(expected < 0 ? "g" : "", null, List.of()));
+        assertThat(group.flushes).isOne();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"5, true", ", false"})
+    void aFailedChangeIsRetriedAndFinallyRecorded(Long atCut, boolean transactional) {
+        group.sync(8, SyncedOffset.State.SYNCED);
+        group.offset = 8;
+        group.available = false;
+        assertThat(fixture.halt(reset(atCut, transactional, false, false))).isEqualTo(StatusCode.CUT_OFFSETS_FAILED);
+        assertThat(fixture.halt(reset(atCut, transactional, false, true))).isNull();
+        assertThat(problems()).containsExactly("CUT_OFFSETS_FAILED");
+        assertThat(group.synced.get(StoppingGroup.KEY)).isEqualTo(new SyncedOffset(8, SyncedOffset.State.SYNCED));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"5, false, ''", "6, false, CUT_OFFSETS_FAILED", "5, true, CUT_GROUPS_ACTIVE"})
+    void aRunningMemberMustNotHaveCommittedBeforeItsEviction(
+            long offsetAtEviction, boolean openCommit, String problem) {
+        group.offset = 8;
+        group.subscribed = true;
+        fixture.groups.put("evict", any -> Stages.after(() -> group.offset = offsetAtEviction));
+        fixture.groups.put("hasOpenCommit", any -> completedFuture(openCommit));
+        fixture.result(reset(5L, true, false, true));
+        assertThat(problems()).containsExactly(problem);
+    }
+}
