@@ -13,20 +13,27 @@ import io.kagami.protocol.client.ConnectionClosed;
 import io.kagami.protocol.client.Node;
 import io.kagami.protocol.client.Reply;
 import io.kagami.protocol.codec.PrivateMessages;
+import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /** Answers private mirror calls with what a test has put in, and remembers what it was asked. */
 public final class FakeCluster implements ClusterClient {
+    private static final Node BROKER = new Node(1, "127.0.0.1", 9092);
+
     public final Map<PrivateApi, Body> answers = new EnumMap<>(PrivateApi.class);
     /** As a broker without operations reads them. Polls for progress are omitted, because their number depends on the time. */
     public final List<Body> asked = Collections.synchronizedList(new ArrayList<>());
@@ -48,6 +55,7 @@ public final class FakeCluster implements ClusterClient {
     /** A command gets its response after so many polls for its progress. */
     final AtomicInteger pollsBeforeResponse = new AtomicInteger();
 
+    private ClusterMetadata metadata = new ClusterMetadata("c", -1, Map.of(), Map.of(), true);
     private final CompletableFuture<Void> polled = new CompletableFuture<>();
 
     @Override
@@ -95,9 +103,29 @@ public final class FakeCluster implements ClusterClient {
         public void close() {}
     }
 
+    /** Gives the cluster one broker, which has these topics. */
+    public void serve(ClusterMetadata.Topic... topics) {
+        metadata = new ClusterMetadata(
+                "c",
+                BROKER.id(),
+                Map.of(BROKER.id(), BROKER),
+                Stream.of(topics).collect(Collectors.toMap(ClusterMetadata.Topic::name, topic -> topic)),
+                true);
+    }
+
+    /** It has one partition, which the broker leads unless the topic is offline. */
+    public static ClusterMetadata.Topic topic(String name, Uuid id, boolean offline) {
+        return new ClusterMetadata.Topic(
+                name,
+                id,
+                false,
+                (short) 0,
+                List.of(new ClusterMetadata.PartitionInfo(0, (short) 0, offline ? -1 : BROKER.id(), 0)));
+    }
+
     @Override
     public CompletableFuture<ClusterMetadata> metadata(Collection<String> topics) {
-        return CompletableFuture.completedFuture(new ClusterMetadata("c", -1, Map.of(), Map.of(), true));
+        return CompletableFuture.completedFuture(metadata);
     }
 
     @Override
@@ -107,17 +135,25 @@ public final class FakeCluster implements ClusterClient {
 
     @Override
     public CompletableFuture<Reply> send(int nodeId, ApiMessage request, int versionMax) {
-        throw new UnsupportedOperationException();
+        return sendToAny(request);
     }
 
     @Override
     public CompletableFuture<Connection> connect(int nodeId) {
-        throw new UnsupportedOperationException();
+        return CompletableFuture.completedFuture((Connection) Proxy.newProxyInstance(
+                Connection.class.getClassLoader(),
+                new Class<?>[] {Connection.class},
+                (proxy, method, arguments) -> switch (method.getName()) {
+                    case "send" -> sendToAny((ApiMessage) arguments[0]);
+                    case "version" -> OptionalInt.empty();
+                    case "open" -> true;
+                    default -> null;
+                }));
     }
 
     @Override
     public CompletableFuture<Node> coordinator(byte keyType, String key) {
-        throw new UnsupportedOperationException();
+        return CompletableFuture.completedFuture(BROKER);
     }
 
     @Override

@@ -5,26 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.cli.FakeCluster;
 import io.kagami.cli.ShellRun;
 import io.kagami.cli.view.Keyboard;
-import io.kagami.protocol.client.ClusterClient;
-import io.kagami.protocol.client.ClusterMetadata;
-import io.kagami.protocol.client.ClusterMetadata.PartitionInfo;
-import io.kagami.protocol.client.ClusterMetadata.Topic;
-import io.kagami.protocol.client.Connection;
-import io.kagami.protocol.client.Node;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.OptionalInt;
-import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.DeleteTopicsRequestData;
 import org.apache.kafka.common.message.DeleteTopicsResponseData;
 import org.apache.kafka.common.message.DeleteTopicsResponseData.DeletableTopicResult;
 import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.message.ListGroupsResponseData;
-import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -34,42 +22,15 @@ import org.junit.jupiter.params.provider.CsvSource;
 class DeleteTopicsCommandTest {
     private static final Uuid ID = new Uuid(7, 7);
 
-    /** The topic t has an ID, and the topic old has none. Neither has a leader. */
-    private static final ClusterMetadata METADATA = new ClusterMetadata(
-            "c",
-            1,
-            Map.of(1, new Node(1, "127.0.0.1", 9092)),
-            Map.of("t", topic("t", ID), "old", topic("old", Uuid.ZERO_UUID)),
-            true);
-
-    private final FakeCluster cluster = new FakeCluster();
-    private final Connection broker = fake(Connection.class, (proxy, method, arguments) -> switch (method.getName()) {
-        case "send" -> cluster.sendToAny((ApiMessage) arguments[0]);
-        case "version" -> OptionalInt.empty();
-        case "open" -> true;
-        default -> null;
-    });
-    private final ShellRun shell =
-            new ShellRun(fake(ClusterClient.class, (proxy, method, arguments) -> switch (method.getName()) {
-                case "metadata" -> CompletableFuture.completedFuture(METADATA);
-                case "connect" -> CompletableFuture.completedFuture(broker);
-                default -> method.invoke(cluster, arguments);
-            }));
+    private final ShellRun shell = new ShellRun();
     private final List<DeleteTopicsRequestData> deletions = new ArrayList<>();
     private final List<Errors> errors = new ArrayList<>();
     private final List<String> prompts = new ArrayList<>();
 
-    private static <T> T fake(Class<T> type, InvocationHandler handler) {
-        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
-    }
-
-    private static Topic topic(String name, Uuid id) {
-        return new Topic(name, id, false, (short) 0, List.of(new PartitionInfo(0, (short) 0, -1, 0)));
-    }
-
     @BeforeEach
     void respond() {
-        cluster.kafka = request -> {
+        shell.cluster.serve(FakeCluster.topic("t", ID, true), FakeCluster.topic("old", Uuid.ZERO_UUID, true));
+        shell.cluster.kafka = request -> {
             if (request instanceof ListGroupsRequestData) {
                 return new ListGroupsResponseData().setErrorCode(Errors.COORDINATOR_LOAD_IN_PROGRESS.code());
             }
@@ -103,10 +64,7 @@ class DeleteTopicsCommandTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
             --topic t,old,t         | y | 0 | 1 | 2
             --topic t,old           | n | 1 | 1 | 0
             --topic t --yes         | n | 0 | 0 | 1

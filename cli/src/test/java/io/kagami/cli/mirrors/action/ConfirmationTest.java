@@ -22,6 +22,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which commands ask first, and what each reply does. */
@@ -163,5 +164,46 @@ class ConfirmationTest {
         assertThat(shell.out()).contains("958", "937");
         assertThat(previews).singleElement().asString().contains("958", "937");
         assertThat(changes()).isZero();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            failover m --force --offset-gap auto           | force offset-gap
+            failover m --consistent --offset-gap none      | consistent no-offset-gap
+            failover m --covered-offsets                   | covered-offsets
+            failover m --latest-offsets                    | latest-offsets
+            restore m                                      | ''
+            restore m --force                              | force
+            push m --accept-config                         | accept-config
+            handover m --accept-config                     | accept-config
+            recover m --truncate-local                     | truncate-local
+            recover m --from-scratch                       | from-scratch
+            undo m                                         | ''
+            undo m --to 14:30 --force --consumers-stopped  | force consumers-stopped
+            salvage m --append                             | append
+            salvage m --append --transactions skip --force | append skip-transactions force
+            """)
+    void aRequestHasExactlyThePermissionsOfItsFlags(String command, String options) {
+        assertThat(run(command + " --topics t", "n")).isOne();
+        assertThat(changes()).isZero();
+        assertThat(run(command + " --topics t", "y")).isZero();
+        assertThat(changes()).isOne();
+        assertThat(String.join(" ", shell.cluster.lastCommand.options())).isEqualTo(options);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "undo m --force",
+                "salvage m --force",
+                "salvage m --dry-run",
+                "salvage m --transactions skip",
+                "push m --off --accept-config",
+                "failover m --consistent --latest-offsets",
+                "recover m --dry-run --truncate-local"
+            })
+    void aFlagThatWouldBeIgnoredIsRefused(String command) {
+        assertThat(run(command + " --topics t", "y")).isEqualTo(2);
+        assertThat(shell.cluster.asked).isEmpty();
     }
 }
