@@ -266,11 +266,11 @@ class LayeringTest {
                 .that()
                 .resideOutsideOfPackages("io.kagami.mirror.core.role", "io.kagami.broker.metadata.core")
                 .and()
-                .haveNameNotMatching(".*[.](Permit|Forwarding)")
+                .haveNameNotMatching(".*[.](Mark|Forwarding)")
                 .should()
                 .accessTargetWhere(describe("is a stored flag", access -> switch (access.getTargetOwner()
                         .getSimpleName()) {
-                    case "Permit" -> marks.contains(access.getName());
+                    case "Mark" -> marks.contains(access.getName());
                     case "TopicImage" -> flags.contains(access.getName());
                     case "Forwarding" -> true;
                     default -> false;

@@ -1,5 +1,6 @@
 package io.kagami.mirror;
 
+import io.kagami.mirror.core.Flag;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicRequest;
@@ -28,7 +29,7 @@ public interface MirrorEngine extends AutoCloseable {
 
     /** Runs the check again that failed, of every failed partition of the topics; attempts are counted from 0. */
     CompletionStage<List<TopicResult>> recover(
-            String mirror, List<String> topics, List<String> exclude, Set<Permit> permits, List<String> keptIds);
+            String mirror, List<String> topics, List<String> exclude, Set<Flag> permits, List<String> keptIds);
 
     CompletionStage<MirrorDescription> describe(String mirror, boolean withPartitions);
 

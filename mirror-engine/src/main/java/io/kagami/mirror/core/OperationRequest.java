@@ -12,7 +12,7 @@ import java.util.TreeMap;
  *
  * @param timeoutMs how long a drain waits
  * @param offsetGap with {@link Permit#OFFSET_GAP}, the offsets to skip, or {@code OffsetGap.AUTO}; otherwise 0
- * @param toTimeMs with {@link Permit#TO_POINT}, the time to which an undo returns; otherwise 0
+ * @param toTimeMs with {@link Mark#TO_POINT}, the time to which an undo returns; otherwise 0
  * @param credentials with {@link Permit#SOURCE_CONFIG}, the security keys with which an undo writes to the source, with secrets encrypted; otherwise empty
  */
 public record OperationRequest(
@@ -56,13 +56,13 @@ public record OperationRequest(
             MirrorOperation.Kind kind,
             List<String> topics,
             List<String> unnamed,
-            Set<Permit> permits,
+            Set<Flag> permits,
             long timeoutMs) {
         return new OperationRequest(id, kind, new TopicRequest(topics, unnamed, permits), timeoutMs);
     }
 
     /** Like {@link #resolved}, it reuses the field of the exclusions. */
-    public static OperationRequest accept(String id, List<String> topics, List<String> keptIds, Set<Permit> permits) {
+    public static OperationRequest accept(String id, List<String> topics, List<String> keptIds, Set<Flag> permits) {
         return resolved(id, MirrorOperation.Kind.ACCEPT, topics, keptIds, permits, 0);
     }
 
@@ -80,7 +80,7 @@ public record OperationRequest(
         return new OperationRequest(id, kind, selection, timeoutMs, offsets, toTimeMs, credentials);
     }
 
-    public OperationRequest withPermits(Set<Permit> permits) {
+    public OperationRequest withPermits(Set<Flag> permits) {
         return new OperationRequest(
                 id,
                 kind,

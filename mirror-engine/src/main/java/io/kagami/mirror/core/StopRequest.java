@@ -13,7 +13,7 @@ import java.util.stream.Stream;
  * @param topics names, patterns or {@code all}
  * @param timeoutMs how long a drain waits
  */
-public record StopRequest(List<String> topics, List<String> exclude, Set<Permit> permits, long timeoutMs) {
+public record StopRequest(List<String> topics, List<String> exclude, Set<Flag> permits, long timeoutMs) {
     /** Whether it can cover topics that it does not name. */
     public boolean hasPatterns() {
         return !patterns().isEmpty();

@@ -8,4 +8,4 @@ import java.util.Set;
  *
  * @param topics names, patterns or {@code all}
  */
-public record TopicRequest(List<String> topics, List<String> exclude, Set<Permit> permits) {}
+public record TopicRequest(List<String> topics, List<String> exclude, Set<Flag> permits) {}

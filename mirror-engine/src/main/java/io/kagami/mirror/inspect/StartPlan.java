@@ -1,5 +1,7 @@
 package io.kagami.mirror.inspect;
 
+import java.util.LinkedHashSet;
+import io.kagami.mirror.core.Flag;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.log.LogOptions.Tiering;
@@ -181,7 +183,7 @@ public final class StartPlan {
         List<TopicResult> unsure = new ArrayList<>();
         starter.refuseUnsureCopies(names, words, unsure);
         unsure.forEach(this::onResult);
-        Set<Permit> permits = EnumSet.of(Permit.DRY_RUN);
+        Set<Flag> permits = new LinkedHashSet<>(Set.of(Permit.DRY_RUN));
         permits.addAll(request.permits());
         return starter.startAll(List.copyOf(names), metadata, permits)
                 .thenCompose(results -> {

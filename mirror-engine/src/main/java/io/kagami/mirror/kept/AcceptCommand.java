@@ -1,5 +1,6 @@
 package io.kagami.mirror.kept;
 
+import io.kagami.mirror.core.Mark;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -66,7 +67,7 @@ final class AcceptCommand {
         this.removals = removals;
         this.expiry = expiry;
         this.operation = operation;
-        this.expired = operation.request().selection().permits().contains(Permit.EXPIRED);
+        this.expired = operation.request().selection().permits().contains(Mark.EXPIRED);
         operation.request().selection().topics().forEach(topic -> idsByTopic.put(topic, new ArrayList<>()));
         operation.request().keptIds().stream().map(ListedId::parse).forEach(id -> {
             listed.put(id.itemId(), id);

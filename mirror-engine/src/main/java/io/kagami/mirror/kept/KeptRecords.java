@@ -1,5 +1,7 @@
 package io.kagami.mirror.kept;
 
+import io.kagami.mirror.core.Flag;
+import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.OperationRequest;
@@ -58,7 +60,7 @@ public final class KeptRecords {
 
         CompletableFuture<List<TopicResult>> startAnew(String topic);
 
-        CompletableFuture<List<TopicResult>> recover(String topic, Set<Permit> permits);
+        CompletableFuture<List<TopicResult>> recover(String topic, Set<Flag> permits);
     }
 
     private final MirrorContext mirror;
@@ -185,7 +187,7 @@ public final class KeptRecords {
                 MirrorOperation.newId(),
                 ids.stream().map(Item::topicOf).distinct().toList(),
                 ids,
-                Set.of(Permit.EXPIRED));
+                Set.of(Mark.EXPIRED));
         mirror.whenDone(
                 mirror.flow()
                         .<MirrorOperation>iterate(

@@ -1,5 +1,6 @@
 package io.kagami.mirror.peer;
 
+import io.kagami.mirror.core.Flag;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.SourceCommit;
@@ -41,11 +42,11 @@ public interface CoordinatorCalls {
 
     CompletionStage<List<TopicResult>> resume(List<String> topics, List<String> exclude);
 
-    CompletionStage<List<TopicResult>> recover(List<String> topics, List<String> exclude, Set<Permit> permits);
+    CompletionStage<List<TopicResult>> recover(List<String> topics, List<String> exclude, Set<Flag> permits);
 
     /** Accepts only the configs whose dry run has returned these IDs. Requires format version 11. */
     CompletionStage<List<TopicResult>> recoverConfirmed(
-            List<String> topics, List<String> exclude, Set<Permit> permits, List<String> keptIds);
+            List<String> topics, List<String> exclude, Set<Flag> permits, List<String> keptIds);
 
     /** Turns forwarding on or off. The causes of each result are its plan. */
     CompletionStage<List<TopicResult>> forward(TopicRequest request);

@@ -1,5 +1,6 @@
 package io.kagami.mirror.peer;
 
+import io.kagami.mirror.core.Flag;
 import io.kagami.log.core.Removal.Extent;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.KnownCommon;
@@ -103,7 +104,7 @@ public interface LeaderCalls {
      * @param sourceMemory by partition, what the source remembers of its own mirrors from this cluster
      */
     CompletionStage<TruncationPreview> previewTruncation(
-            Topic topic, List<MirrorPartition> partitions, Set<Permit> permits, List<KnownCommon.Memory> sourceMemory);
+            Topic topic, List<MirrorPartition> partitions, Set<Flag> permits, List<KnownCommon.Memory> sourceMemory);
 
     /**
      * Counts what these configs would remove from partitions of one topic.

@@ -1,5 +1,6 @@
 package io.kagami.mirror.peer;
 
+import io.kagami.mirror.core.Flag;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.log.core.Removal.Extent;
@@ -542,7 +543,7 @@ public final class PartitionLeaders {
     }
 
     public CompletableFuture<TruncationPreview> previewTruncation(
-            LocalTopic topic, Set<Permit> permits, List<KnownCommon.Memory> sourceMemory) {
+            LocalTopic topic, Set<Flag> permits, List<KnownCommon.Memory> sourceMemory) {
         return inspect(
                         mirror.partitionsOf(topic),
                         (peer, led) -> peer.previewTruncation(LeaderCalls.Topic.of(topic), led, permits, sourceMemory))

@@ -1,5 +1,6 @@
 package io.kagami.mirror.ports;
 
+import io.kagami.mirror.core.Flag;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Forwarding;
@@ -154,7 +155,7 @@ public interface LocalCluster {
     boolean lacksSpareReplica(String topic, Map<String, String> overrides);
 
     /** Makes an existing local topic (same id) a mirror topic again; refused as long as a stop of it has not ended. */
-    CompletionStage<LocalTopic> adoptMirrorTopic(String mirror, String topic, Uuid sourceTopicId, Set<Permit> permits);
+    CompletionStage<LocalTopic> adoptMirrorTopic(String mirror, String topic, Uuid sourceTopicId, Set<Flag> permits);
 
     /** Keeps ids that the source did not have when its topics were mirrored first; one that is known already stays. */
     CompletionStage<Void> learnSourceIds(String mirror, Map<String, Uuid> byTopic);
@@ -164,7 +165,7 @@ public interface LocalCluster {
     /** Deletes a topic while it is mirrored. Refused if a command has changed it since, or unless the term is that of the mirror's coordinator. */
     CompletionStage<?> deleteMirrorTopic(String mirror, int term, LocalTopic topic);
 
-    CompletionStage<Void> setDesired(String mirror, Collection<String> topics, Desired desired, Set<Permit> permits);
+    CompletionStage<Void> setDesired(String mirror, Collection<String> topics, Desired desired, Set<Flag> permits);
 
     /** Skips the topics that are stopped or in another stage. Refused with NOT_COORDINATOR unless the term is that of the mirror's coordinator. */
     CompletionStage<?> setForwarding(

@@ -1,5 +1,6 @@
 package io.kagami.mirror.runtime;
 
+import io.kagami.mirror.core.Flag;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.MirrorEngine;
 import io.kagami.mirror.MirrorSpec;
@@ -329,7 +330,7 @@ public final class RunningMirrors implements MirrorEngine, Coordinators {
 
     @Override
     public CompletionStage<List<TopicResult>> recover(
-            String mirror, List<String> topics, List<String> exclude, Set<Permit> permits, List<String> keptIds) {
+            String mirror, List<String> topics, List<String> exclude, Set<Flag> permits, List<String> keptIds) {
         // A repeated recopy would empty the log again. Every other command finds what its first run did.
         return atCoordinator(
                 mirror,

@@ -1,5 +1,7 @@
 package io.kagami.mirror.kept;
 
+import io.kagami.mirror.core.Flag;
+import io.kagami.mirror.core.Mark;
 import static io.kagami.mirror.MirrorFixture.MIRRORED;
 import static io.kagami.mirror.MirrorFixture.PARTITION;
 import static io.kagami.mirror.Ports.port;
@@ -139,7 +141,7 @@ class AcceptCommandTest {
         return fixture.result(survey.run(), 20_000).inventory().items();
     }
 
-    private Operation request(Permit... permits) {
+    private Operation request(Flag... permits) {
         return Operations.begin(
                 fixture.loop,
                 OperationRequest.accept(
@@ -231,7 +233,7 @@ class AcceptCommandTest {
     @Test
     void anExpiryThatIsNoLongerDueRemovesNothing() {
         deleteOnSource();
-        assertThat(run(request(Permit.EXPIRED))).isEqualTo("ACCEPT_BLOCKED");
+        assertThat(run(request(Mark.EXPIRED))).isEqualTo("ACCEPT_BLOCKED");
     }
 
     @Test

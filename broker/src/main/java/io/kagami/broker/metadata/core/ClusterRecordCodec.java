@@ -1,5 +1,6 @@
 package io.kagami.broker.metadata.core;
 
+import io.kagami.mirror.core.Flag;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
 import java.nio.BufferUnderflowException;
@@ -51,12 +52,12 @@ public final class ClusterRecordCodec {
                 .read(in);
     }
 
-    static void write(ByteWriter out, Set<Permit> permits) {
-        out.list(permits.stream().map(Permit::option).sorted().toList(), out::string);
+    static void write(ByteWriter out, Set<Flag> permits) {
+        out.list(permits.stream().map(Flag::storedName).sorted().toList(), out::string);
     }
 
-    static Set<Permit> readPermits(ByteReader in) {
-        return in.list(in::string).stream().map(Permit::of).collect(Collectors.toUnmodifiableSet());
+    static Set<Flag> readPermits(ByteReader in) {
+        return in.list(in::string).stream().map(Flag::storedAs).collect(Collectors.toUnmodifiableSet());
     }
 
     /** -1 for null. */

@@ -1,5 +1,6 @@
 package io.kagami.broker.metadata.core;
 
+import io.kagami.mirror.core.Flag;
 import io.kagami.broker.metadata.core.ClusterState.Change;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.core.Desired;
@@ -359,7 +360,7 @@ public sealed interface MirrorRecord extends ClusterRecord {
 
         private void deleteMirror(Change change, String formerSource) {
             for (TopicImage topic : change.topicIndex.topicsOf(name).values()) {
-                Set<Permit> permits =
+                Set<Flag> permits =
                         topic.flags().afterDeletionOfMirror(change.brokers.supports(PastFeature.ROLE_RULES));
                 change.put(withMirror(topic, null, null, Uuid.ZERO_UUID, 0, permits)
                         .withFormerSource(formerSource)
@@ -383,7 +384,7 @@ public sealed interface MirrorRecord extends ClusterRecord {
         }
     }
 
-    record TopicAdopted(Uuid id, String mirror, Uuid sourceTopicId, Set<Permit> permits) implements MirrorRecord {
+    record TopicAdopted(Uuid id, String mirror, Uuid sourceTopicId, Set<Flag> permits) implements MirrorRecord {
         @Override
         public RecordType type() {
             return RecordType.TOPIC_ADOPTED;
@@ -445,7 +446,7 @@ public sealed interface MirrorRecord extends ClusterRecord {
         }
     }
 
-    record DesiredSet(String mirror, List<String> topics, Desired desired, Set<Permit> permits)
+    record DesiredSet(String mirror, List<String> topics, Desired desired, Set<Flag> permits)
             implements MirrorRecord {
         /** Leaves room for the other fields in a Raft entry of 4 MiB. Topic names are ASCII. */
         private static final int TOPIC_BYTES_MAX = (4 << 20) - 1024;
@@ -519,7 +520,7 @@ public sealed interface MirrorRecord extends ClusterRecord {
                 if (topic.role().isStopped()) {
                     return; // two commands at once: one stop, so one stop id
                 }
-                Set<Permit> next =
+                Set<Flag> next =
                         topic.flags().after(desired, permits, change.brokers.supports(PastFeature.ROLE_RULES));
                 change.put(withMirror(topic, topic.mirror(), desired, topic.sourceTopicId(), change.index, next));
             });
@@ -610,7 +611,7 @@ public sealed interface MirrorRecord extends ClusterRecord {
             Desired desired,
             Uuid sourceTopicId,
             long desiredIndex,
-            Set<Permit> permits) {
+            Set<Flag> permits) {
         return new TopicImage(
                 topic.name(),
                 topic.id(),

@@ -1,5 +1,6 @@
 package io.kagami.broker.metadata.core;
 
+import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.StoredOperation;
@@ -127,7 +128,7 @@ public record OperationTable(Map<String, List<StoredOperation>> byMirror) {
             if (selection.permits().contains(Permit.OFFSET_GAP)) {
                 out.int64(operation.request().offsetGap());
             }
-            if (selection.permits().contains(Permit.TO_POINT)) {
+            if (selection.permits().contains(Mark.TO_POINT)) {
                 out.int64(operation.request().toTimeMs());
             }
             if (selection.permits().contains(Permit.SOURCE_CONFIG)) {
@@ -166,7 +167,7 @@ public record OperationTable(Map<String, List<StoredOperation>> byMirror) {
                 new TopicRequest(in.list(in::string), in.list(in::string), ClusterRecordCodec.readPermits(in));
         long timeoutMs = in.int64();
         long offsetGap = selection.permits().contains(Permit.OFFSET_GAP) ? in.int64() : 0;
-        long toTimeMs = selection.permits().contains(Permit.TO_POINT) ? in.int64() : 0;
+        long toTimeMs = selection.permits().contains(Mark.TO_POINT) ? in.int64() : 0;
         Map<String, String> credentials = selection.permits().contains(Permit.SOURCE_CONFIG) ? in.strings() : Map.of();
         return new StoredOperation(
                 status,

@@ -1,5 +1,6 @@
 package io.kagami.broker.metadata.core;
 
+import io.kagami.mirror.core.Flag;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Forwarding;
 import io.kagami.mirror.core.Permit;
@@ -39,7 +40,7 @@ public record TopicImage(
         Desired desired,
         Uuid sourceTopicId,
         long desiredIndex,
-        Set<Permit> permits,
+        Set<Flag> permits,
         List<PartitionImage> partitionImages,
         Push push,
         Forwarding forwarding,
@@ -62,7 +63,7 @@ public record TopicImage(
             Desired desired,
             Uuid sourceTopicId,
             long desiredIndex,
-            Set<Permit> permits,
+            Set<Flag> permits,
             List<PartitionImage> partitionImages,
             Push push,
             Forwarding forwarding) {
@@ -94,7 +95,7 @@ public record TopicImage(
             Desired desired,
             Uuid sourceTopicId,
             long desiredIndex,
-            Set<Permit> permits) {
+            Set<Flag> permits) {
         this(
                 name,
                 id,

@@ -1,5 +1,6 @@
 package io.kagami.broker.mirror.api;
 
+import io.kagami.mirror.core.Flag;
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.QuorumHealth;
 import io.kagami.broker.metadata.core.ClusterRules;
@@ -98,7 +99,7 @@ public final class InspectionHandler {
                     StatusCode.CLUSTER_FROZEN.of("point", point).text());
         });
         String mirror = request.start().mirror();
-        Set<Permit> permits = MirrorHandler.permits(
+        Set<Flag> permits = MirrorHandler.permits(
                 PrivateApi.PLAN_CLUSTER_MIRROR,
                 request.start().options(),
                 EnumSet.of(Permit.TRUNCATE_LOCAL, Permit.FROM_SCRATCH, Permit.RECOPY));

@@ -1,5 +1,6 @@
 package io.kagami.broker.mirror.api;
 
+import io.kagami.mirror.core.Flag;
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.network.Access;
 import io.kagami.mirror.MirrorEngine;
@@ -47,7 +48,7 @@ record KeptHandler(Cluster cluster, MirrorEngine engine, Coordinators coordinato
 
     /** A request without IDs accepts what is kept when it arrives. */
     CompletionStage<MirrorResponse> accept(MirrorTopicsRequest request, Access access) {
-        Set<Permit> permits = MirrorHandler.validate(PrivateApi.ACCEPT_MIRROR_TOPICS, request, Permit.DRY_RUN);
+        Set<Flag> permits = MirrorHandler.validate(PrivateApi.ACCEPT_MIRROR_TOPICS, request, Permit.DRY_RUN);
         String id = MirrorHandler.operationId(request);
         if (permits.contains(Permit.DRY_RUN)) {
             return find(request).thenApply(KeptHandler::preview);

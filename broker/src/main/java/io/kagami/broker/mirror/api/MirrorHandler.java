@@ -1,5 +1,7 @@
 package io.kagami.broker.mirror.api;
 
+import java.util.LinkedHashSet;
+import io.kagami.mirror.core.Flag;
 import io.kagami.broker.config.ConfigEdits.Changes;
 import io.kagami.broker.config.StoppedTopicConfigs;
 import io.kagami.broker.metadata.Cluster;
@@ -105,7 +107,7 @@ public final class MirrorHandler {
     }
 
     CompletionStage<MirrorResponse> start(MirrorTopicsRequest request) {
-        Set<Permit> permits = validate(
+        Set<Flag> permits = validate(
                 PrivateApi.START_MIRROR_TOPICS,
                 request,
                 Permit.TRUNCATE_LOCAL,
@@ -119,7 +121,7 @@ public final class MirrorHandler {
     }
 
     CompletionStage<MirrorResponse> restore(MirrorTopicsRequest request) {
-        Set<Permit> permits = validate(PrivateApi.RESTORE_MIRROR_TOPICS, request, Permit.FORCE, Permit.DRY_RUN);
+        Set<Flag> permits = validate(PrivateApi.RESTORE_MIRROR_TOPICS, request, Permit.FORCE, Permit.DRY_RUN);
         TopicRequest selection = new TopicRequest(request.topics(), request.exclude(), permits);
         return coordinators.run(
                 request.mirror(),
@@ -137,7 +139,7 @@ public final class MirrorHandler {
     }
 
     CompletionStage<MirrorResponse> forward(MirrorTopicsRequest request) {
-        Set<Permit> permits = validate(PrivateApi.FORWARD_MIRROR_TOPICS, request, Permit.OFF, Permit.DRY_RUN);
+        Set<Flag> permits = validate(PrivateApi.FORWARD_MIRROR_TOPICS, request, Permit.OFF, Permit.DRY_RUN);
         TopicRequest topics = new TopicRequest(request.topics(), request.exclude(), permits);
         return sorted(coordinators.atCoordinator(request.mirror(), coordinator -> coordinator.forward(topics)))
                 .thenApply(
@@ -145,7 +147,7 @@ public final class MirrorHandler {
     }
 
     CompletionStage<MirrorResponse> salvage(MirrorTopicsRequest request, Access access) {
-        Set<Permit> permits = validate(
+        Set<Flag> permits = validate(
                 PrivateApi.SALVAGE_MIRROR_TOPICS,
                 request,
                 Permit.APPEND,
@@ -170,7 +172,7 @@ public final class MirrorHandler {
     }
 
     CompletionStage<MirrorResponse> recover(MirrorTopicsRequest request) {
-        Set<Permit> permits = validate(
+        Set<Flag> permits = validate(
                 PrivateApi.RECOVER_MIRROR_TOPICS,
                 request,
                 Permit.TRUNCATE_LOCAL,
@@ -194,7 +196,7 @@ public final class MirrorHandler {
     }
 
     CompletionStage<MirrorResponse> stop(MirrorTopicsRequest request) {
-        Set<Permit> permits = validate(
+        Set<Flag> permits = validate(
                 PrivateApi.STOP_MIRROR_TOPICS,
                 request.normalized(),
                 Permit.FORCE,
@@ -259,7 +261,7 @@ public final class MirrorHandler {
     }
 
     /** @param offsets null for an estimate */
-    private long validOffsetGap(Long offsets, Set<Permit> permits) {
+    private long validOffsetGap(Long offsets, Set<Flag> permits) {
         if (!permits.contains(Permit.OFFSET_GAP)) {
             require(offsets == null, "The field offsetGap needs the option offset-gap.");
             return 0;
@@ -301,7 +303,7 @@ public final class MirrorHandler {
                                 .toList()));
     }
 
-    static Set<Permit> validate(PrivateApi api, MirrorTopicsRequest request, Permit... possible) {
+    static Set<Flag> validate(PrivateApi api, MirrorTopicsRequest request, Permit... possible) {
         require(!request.topics().isEmpty(), "No topics were specified: pass topic names, patterns or all.");
         return permits(api, request.options(), Set.of(possible));
     }
@@ -320,8 +322,8 @@ public final class MirrorHandler {
                 List.of()));
     }
 
-    static Set<Permit> permits(PrivateApi api, List<String> options, Set<Permit> possible) {
-        Set<Permit> permits = EnumSet.noneOf(Permit.class);
+    static Set<Flag> permits(PrivateApi api, List<String> options, Set<Permit> possible) {
+        Set<Flag> permits = new LinkedHashSet<>();
         for (String option : options) {
             Permit permit;
             try {

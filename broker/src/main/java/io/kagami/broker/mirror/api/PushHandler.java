@@ -1,5 +1,7 @@
 package io.kagami.broker.mirror.api;
 
+import io.kagami.mirror.core.Flag;
+import io.kagami.mirror.core.Mark;
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.CurrentImage;
 import io.kagami.broker.metadata.core.ClusterImage;
@@ -57,7 +59,7 @@ public final class PushHandler {
     }
 
     CompletionStage<MirrorResponse> push(MirrorTopicsRequest request, Access access) {
-        Set<Permit> permits = MirrorHandler.validate(
+        Set<Flag> permits = MirrorHandler.validate(
                 PrivateApi.PUSH_MIRROR_TOPICS,
                 request,
                 Permit.RECREATE,
@@ -73,14 +75,14 @@ public final class PushHandler {
     }
 
     CompletionStage<MirrorResponse> handOver(MirrorTopicsRequest request, Access access) {
-        Set<Permit> permits = MirrorHandler.validate(
+        Set<Flag> permits = MirrorHandler.validate(
                 PrivateApi.HAND_OVER_MIRROR_TOPICS, request, Permit.FORCE, Permit.DRY_RUN, Permit.ACCEPT_CONFIG);
         long timeoutMs = MirrorHandler.validTimeout(timeoutMs(request));
         return run(Kind.HANDOVER, request, permits, access, timeoutMs);
     }
 
     CompletionStage<MirrorResponse> undo(MirrorTopicsRequest request, Access access) {
-        Set<Permit> permits = MirrorHandler.validate(
+        Set<Flag> permits = MirrorHandler.validate(
                 PrivateApi.UNDO_MIRROR_TOPICS,
                 request,
                 Permit.FORCE,
@@ -95,7 +97,7 @@ public final class PushHandler {
         MirrorHandler.require(request.toTimeMs() == null || toTimeMs > 0, "The time of an undo must be after 1970.");
         MirrorHandler.require(toTimeMs > 0 || !permits.contains(Permit.FORCE), "The option force needs a time.");
         if (toTimeMs > 0) {
-            permits.add(Permit.TO_POINT);
+            permits.add(Mark.TO_POINT);
         }
         long timeoutMs = MirrorHandler.validTimeout(Objects.requireNonNullElse(request.timeoutMs(), UNDO_TIMEOUT_MS));
         String id = MirrorHandler.operationId(request);
@@ -171,7 +173,7 @@ public final class PushHandler {
     }
 
     private CompletionStage<MirrorResponse> run(
-            Kind kind, MirrorTopicsRequest request, Set<Permit> permits, Access access, long timeoutMs) {
+            Kind kind, MirrorTopicsRequest request, Set<Flag> permits, Access access, long timeoutMs) {
         String id = MirrorHandler.operationId(request);
         return currentImage
                 .get()
@@ -199,7 +201,7 @@ public final class PushHandler {
     }
 
     /** The refusals that these options override begin with format 11. */
-    private static Set<Permit> storable(Set<Permit> permits, ClusterImage image) {
+    private static Set<Flag> storable(Set<Flag> permits, ClusterImage image) {
         return permits.stream()
                 .filter(permit -> image.brokers().supports(Feature.FORMAT_11)
                         || (permit != Permit.ACCEPT_MARKERS && permit != Permit.CONSUMERS_STOPPED))

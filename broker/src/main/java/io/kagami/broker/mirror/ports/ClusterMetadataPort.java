@@ -1,5 +1,6 @@
 package io.kagami.broker.mirror.ports;
 
+import io.kagami.mirror.core.Flag;
 import io.kagami.broker.config.ConfigContext;
 import io.kagami.broker.config.GroupConfigs;
 import io.kagami.broker.config.TieringRules;
@@ -334,7 +335,7 @@ public final class ClusterMetadataPort implements LocalCluster {
 
     @Override
     public CompletionStage<LocalTopic> adoptMirrorTopic(
-            String mirror, String topic, Uuid sourceTopicId, Set<Permit> permits) {
+            String mirror, String topic, Uuid sourceTopicId, Set<Flag> permits) {
         TopicImage existing = cluster.image().topics().get(topic);
         if (existing == null) {
             return unknown(topic);
@@ -398,7 +399,7 @@ public final class ClusterMetadataPort implements LocalCluster {
 
     @Override
     public CompletionStage<Void> setDesired(
-            String mirror, Collection<String> topics, Desired desired, Set<Permit> permits) {
+            String mirror, Collection<String> topics, Desired desired, Set<Flag> permits) {
         CompletionStage<Void> done = CompletableFuture.completedFuture(null);
         for (DesiredSet part : new DesiredSet(mirror, List.copyOf(topics), desired, permits).split()) {
             done = done.thenCompose(earlier -> cluster.propose(part)).thenApply(image -> null);

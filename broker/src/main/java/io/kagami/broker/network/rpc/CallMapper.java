@@ -1,5 +1,6 @@
 package io.kagami.broker.network.rpc;
 
+import io.kagami.mirror.core.Flag;
 import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
 import com.fasterxml.jackson.annotation.PropertyAccessor;
 import com.fasterxml.jackson.core.JsonGenerator;
@@ -69,7 +70,9 @@ final class CallMapper {
                 .addSerializer(PartitionState.class, writing(state -> EncodedState.of((PartitionState) state)))
                 .addDeserializer(PartitionState.class, reading(EncodedState.class, EncodedState::decode))
                 .addDeserializer(String.class, fromText(LongNames::share))
-                .addDeserializer(Uuid.class, fromText(Uuid::fromString))
+                .addSerializer(Flag.class, writing(flag -> ((Flag) flag).name()))
+.addDeserializer(Flag.class, fromText(Flag::named))
+.addDeserializer(Uuid.class, fromText(Uuid::fromString))
                 .addDeserializer(Optional.class, new Container<>(type -> type.containedType(0), Optional::ofNullable))
                 .addDeserializer(List.class, new Container<>(CallMapper::elements, list -> (List<?>) list))
                 .addDeserializer(

@@ -1,5 +1,6 @@
 package io.kagami.broker.metadata.core;
 
+import io.kagami.mirror.core.Mark;
 import static io.kagami.broker.metadata.core.TestCluster.PARTITION;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -117,10 +118,10 @@ class MetadataVersionTest {
         registerAll(versions);
         cluster.apply(MIRROR);
         cluster.apply(new TopicCreated("t", TOPIC, List.of(0), Map.of(), "m", TOPIC, List.of(List.of(1, 2))));
-        cluster.apply(new DesiredSet("m", List.of("t"), Desired.MIRRORING, Set.of(Permit.RECOVER, permit)));
+        cluster.apply(new DesiredSet("m", List.of("t"), Desired.MIRRORING, Set.of(Mark.RECOVER, permit)));
         cluster.apply(new DesiredSet("m", List.of("t"), Desired.PAUSED, Set.of()));
         ClusterState read = ClusterSnapshot.decode(ClusterSnapshot.encode(cluster.state()));
-        assertThat(read.topics().get("t").permits()).isEqualTo(marked ? Set.of(Permit.RECOPYING) : Set.of());
+        assertThat(read.topics().get("t").permits()).isEqualTo(marked ? Set.of(Mark.RECOPYING) : Set.of());
     }
 
     static Stream<ClusterRecord> changesAfterAStop() {

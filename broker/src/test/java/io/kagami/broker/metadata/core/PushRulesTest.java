@@ -1,5 +1,6 @@
 package io.kagami.broker.metadata.core;
 
+import io.kagami.mirror.core.Mark;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.copy.align.core.CopyBack;
@@ -189,7 +190,7 @@ class PushRulesTest {
                 .hasSize(3)
                 .allMatch(pending -> pending.truncation().equals(new Truncation(40, 2)));
         cluster.apply(new MirrorRecord.DesiredSet("m", List.of("t"), Desired.PAUSED, Set.of()));
-        assertThat(topic().permits()).containsExactly(Permit.COPY_BACK);
+        assertThat(topic().permits()).containsExactly(Mark.COPY_BACK);
         cluster.apply(new MirrorRecord.RestoresFinished(List.of(ID), topic().desiredIndex()));
         assertThat(topic().permits()).isEmpty();
     }

@@ -1,5 +1,6 @@
 package io.kagami.broker.metadata.core;
 
+import io.kagami.mirror.core.Flag;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -168,7 +169,7 @@ class RecordBytesTest {
         for (Desired desired : Desired.values()) {
             add("." + desired, new MirrorRecord.DesiredSet("m", List.of("t", "u"), desired, Set.of()));
         }
-        for (Permit permit : Permit.values()) {
+        for (Flag permit : Flag.all()) {
             add("." + permit, new MirrorRecord.DesiredSet("m", List.of("t"), Desired.MIRRORING, Set.of(permit)));
         }
         for (Forwarding.Stage stage : Forwarding.Stage.values()) {

@@ -1,5 +1,6 @@
 package io.kagami.broker.mirror.api;
 
+import io.kagami.mirror.core.Flag;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
@@ -127,7 +128,7 @@ class MirrorHandlerTest {
 
         @Override
         public CompletionStage<List<TopicResult>> recover(
-                String mirror, List<String> topics, List<String> exclude, Set<Permit> permits, List<String> keptIds) {
+                String mirror, List<String> topics, List<String> exclude, Set<Flag> permits, List<String> keptIds) {
             return succeed(topics);
         }
 

@@ -1,5 +1,7 @@
 package io.kagami.broker.mirror.kept;
 
+import io.kagami.mirror.core.Flag;
+import io.kagami.mirror.core.Mark;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.metadata.core.ClusterRecord;
@@ -94,7 +96,7 @@ class OwnedRangesTest {
     }
 
     /** Returns the stop's ID. */
-    private long stop(Permit... permits) {
+    private long stop(Flag... permits) {
         apply(new MirrorRecord.DesiredSet("m", List.of("t"), Desired.STOPPED, Set.of(permits)));
         return topic().desiredIndex();
     }
@@ -175,7 +177,7 @@ class OwnedRangesTest {
     @Test
     void theRangeOfARewriteLastsAsLongAsTheStopOfItsUndo() {
         handOver(false);
-        long stopId = stop(Permit.UNDO);
+        long stopId = stop(Mark.UNDO);
         KeptRange rewritten = range(ID, Cause.UNDOING, stopId);
 
         assertThat(next(rewritten, 300, true)).contains(rewritten);

@@ -1,5 +1,10 @@
 package io.kagami.broker.network.rpc;
 
+import java.util.LinkedHashSet;
+import java.util.List;
+import io.kagami.mirror.core.TopicRequest;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.Mark;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -10,6 +15,17 @@ import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
 class CallMapperTest {
+    @Test
+    void optionsAndMarksAreSentInOneListOfNames() throws IOException {
+        JsonNode released = new ObjectMapper().readTree("""
+                {"topics": ["t"], "exclude": [], "permits": ["ACCEPT_CONFIG", "TO_POINT"]}
+                """);
+        TopicRequest request = new TopicRequest(List.of("t"), List.of(), new LinkedHashSet<>(List.of(Permit.ACCEPT_CONFIG, Mark.TO_POINT)));
+        ObjectMapper mapper = CallMapper.MAPPER;
+        assertThat(mapper.readTree(mapper.writeValueAsBytes(request))).isEqualTo(released);
+        assertThat(mapper.readValue(mapper.writeValueAsBytes(released), TopicRequest.class)).isEqualTo(request);
+    }
+
     @Test
     void aPartitionStateIsSentWithItsReleasedFields() throws IOException {
         JsonNode released = new ObjectMapper()

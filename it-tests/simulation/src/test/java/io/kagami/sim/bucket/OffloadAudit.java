@@ -1,5 +1,6 @@
 package io.kagami.sim.bucket;
 
+import io.kagami.mirror.core.Mark;
 import io.kagami.broker.metadata.core.BucketHead;
 import io.kagami.broker.metadata.core.ChunkRef;
 import io.kagami.broker.metadata.core.ClusterImage;
@@ -91,7 +92,7 @@ final class OffloadAudit {
         reached(OffloadFact.PUSH, old.push() == null && topic.push() != null);
         reached(
                 OffloadFact.HANDOVER,
-                !old.permits().contains(Permit.HANDOVER) && topic.permits().contains(Permit.HANDOVER));
+                !old.permits().contains(Mark.HANDOVER) && topic.permits().contains(Mark.HANDOVER));
     }
 
     private void reached(OffloadFact fact, boolean holds) {

@@ -59,7 +59,7 @@ class LifecycleMutantsTest extends MutantSuite {
                     Invariant.GUARDED_FAILOVER,
                     edit(
                             "mirror/core/role/RoleFlags",
-                            "(recopying && permit == Permit.RECOPYING)",
+                            "(recopying && permit == Mark.RECOPYING)",
                             "(recopying && false)")),
             mutant(
                     "topics.exclude pauses a forwarded topic",

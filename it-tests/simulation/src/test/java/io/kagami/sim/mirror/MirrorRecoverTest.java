@@ -1,5 +1,6 @@
 package io.kagami.sim.mirror;
 
+import io.kagami.mirror.core.Mark;
 import static io.kagami.sim.mirror.MirrorWorld.simulate;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -139,7 +140,7 @@ class MirrorRecoverTest {
             ok(world.operator.start("t0", Permit.RECOPY));
             world.awaitEqual();
             // Earlier releases also stored a recover request like this.
-            assertThat(world.topic("t0").permits()).contains(Permit.RECOPY).doesNotContain(Permit.RECOVER);
+            assertThat(world.topic("t0").permits()).contains(Permit.RECOPY).doesNotContain(Mark.RECOVER);
             List<Integer> recopies = truncations(world);
             world.crash(false);
             world.run(10_000);

@@ -1,5 +1,6 @@
 package io.kagami.sim.mirror;
 
+import io.kagami.mirror.core.Flag;
 import io.kagami.cli.CliAccess;
 import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.Causes;
@@ -146,7 +147,7 @@ public final class Operator {
         return command(PrivateApi.RESUME_MIRROR_TOPICS, request(topics));
     }
 
-    public MirrorResponse stop(String topics, Permit... permits) {
+    public MirrorResponse stop(String topics, Flag... permits) {
         return command(PrivateApi.STOP_MIRROR_TOPICS, request(topics, permits));
     }
 
@@ -331,8 +332,8 @@ public final class Operator {
     }
 
     /** @param topics names or patterns, separated by commas */
-    private MirrorTopicsRequest request(String topics, Permit... permits) {
-        return request(topics, Stream.of(permits).map(Permit::option).toList());
+    private MirrorTopicsRequest request(String topics, Flag... permits) {
+ return request(topics, Stream.of(permits).map(Flag::storedName).toList());
     }
 
     private MirrorTopicsRequest request(String topics, List<String> options) {

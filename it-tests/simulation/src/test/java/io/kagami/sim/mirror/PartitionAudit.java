@@ -1,5 +1,7 @@
 package io.kagami.sim.mirror;
 
+import io.kagami.mirror.core.Flag;
+import io.kagami.mirror.core.Mark;
 import io.kagami.broker.group.core.record.GroupRecord;
 import io.kagami.broker.metadata.core.PartitionImage;
 import io.kagami.broker.metadata.core.TopicImage;
@@ -49,8 +51,8 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 /** Checks the replicas of one destination partition against the source, the ledger and the stored state. */
 final class PartitionAudit {
 
-    private static final Set<Permit> TRUNCATING =
-            EnumSet.of(Permit.TRUNCATE_LOCAL, Permit.FROM_SCRATCH, Permit.RECOPY, Permit.RESTORE);
+    private static final Set<Flag> TRUNCATING =
+            Set.of(Permit.TRUNCATE_LOCAL, Permit.FROM_SCRATCH, Permit.RECOPY, Mark.RESTORE);
 
     final Set<Invariant> waived = EnumSet.noneOf(Invariant.class);
 
@@ -124,7 +126,7 @@ final class PartitionAudit {
         if (!image.mirrored() && image.role().lastStop().isConsistent()) {
             consistentStop = Math.max(consistentStop, image.desiredIndex());
         }
-        handedOver |= image.permits().contains(Permit.HANDOVER);
+        handedOver |= image.permits().contains(Mark.HANDOVER);
         permitted |= !Collections.disjoint(image.permits(), TRUNCATING)
                 || "true".equals(image.configs().get(ConfigRules.UNCLEAN_ELECTION));
     }
@@ -575,7 +577,7 @@ final class PartitionAudit {
 
     /** A restore copies a compacted log anew only above its held records. Returns the end of the batches that it gets again, or 0. */
     private long recopiedEnd(List<Stored> gone) {
-        if (!compacted || !topic.permits().contains(Permit.RESTORE)) {
+        if (!compacted || !topic.permits().contains(Mark.RESTORE)) {
             return 0;
         }
         List<SourceLog> logs = source.origins(topic.name(), topic.sourceTopicId(), number);

@@ -1,5 +1,6 @@
 package io.kagami.sim.mirror;
 
+import io.kagami.mirror.core.Mark;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.PartitionState;
@@ -315,7 +316,7 @@ public final class PrefixedSource {
             if (state == null
                     || state.phase() != Phase.MIRRORING
                     || !topic.mirrored()
-                    || topic.permits().contains(Permit.RESTORE)) {
+                    || topic.permits().contains(Mark.RESTORE)) {
                 problems.add(at + " is " + state + " in " + topic);
             } else if (world.auditor.copiedEnd(topic, at.partition()) != log(at).end) {
                 problems.add(at + " does not end at " + log(at).end);

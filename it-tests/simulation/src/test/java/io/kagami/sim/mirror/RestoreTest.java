@@ -1,5 +1,6 @@
 package io.kagami.sim.mirror;
 
+import io.kagami.mirror.core.Mark;
 import static io.kagami.sim.mirror.Operator.errorOf;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -87,7 +88,7 @@ class RestoreTest {
     }
 
     private boolean isRestoring() {
-        return world.topic("t0").permits().contains(Permit.RESTORE);
+        return world.topic("t0").permits().contains(Mark.RESTORE);
     }
 
     private static List<StatusCode> codes(MirrorResponse response) {
@@ -149,7 +150,7 @@ class RestoreTest {
             restore();
 
             assertThat(List.of(world.topic("t0"), world.topic("t1")))
-                    .noneMatch(topic -> topic.permits().contains(Permit.RESTORE));
+                    .noneMatch(topic -> topic.permits().contains(Mark.RESTORE));
         });
     }
 

@@ -1,5 +1,6 @@
 package io.kagami.sim.mirror;
 
+import io.kagami.mirror.core.Mark;
 import static io.kagami.sim.mirror.MirrorWorld.MIRROR;
 import static io.kagami.sim.mirror.MirrorWorld.simulate;
 import static io.kagami.sim.mirror.Operator.errorOf;
@@ -123,7 +124,7 @@ class StoredFailoverTest {
             assertThat(List.of(
                             world.operator.stop("all", Permit.COVERED_OFFSETS, Permit.CONSISTENT),
                             world.operator.stop("all", Permit.NO_OFFSET_GAP, Permit.OFFSET_GAP),
-                            world.operator.stop("all", Permit.STORED_MODE)))
+                            world.operator.stop("all", Mark.STORED_MODE)))
                     .allMatch(response -> errorOf(response) == Errors.INVALID_REQUEST.code());
             cli(world, "failover m --topics clicks --offset-gap none");
             assertReceipt(world, "clicks", false, 0);

@@ -1,5 +1,6 @@
 package io.kagami.mirror.copy.align;
 
+import io.kagami.mirror.core.Flag;
 import io.kagami.log.core.Removal;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
@@ -123,7 +124,7 @@ public final class Alignment {
     public CompletableFuture<TruncationPreview> preview(
             LeaderCalls.Topic topic,
             List<Integer> partitions,
-            Set<Permit> permits,
+            Set<Flag> permits,
             List<KnownCommon.Memory> sourceMemory) {
         CompletableFuture<TruncationPreview> preview = new CompletableFuture<>();
         new ExistingLogCheck(mirror, source, divergence, recopyCheck, topic, permits, preview::complete)

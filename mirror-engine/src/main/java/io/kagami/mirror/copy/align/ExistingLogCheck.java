@@ -1,5 +1,7 @@
 package io.kagami.mirror.copy.align;
 
+import io.kagami.mirror.core.Flag;
+import io.kagami.mirror.core.Mark;
 import io.kagami.log.core.Removal.Extent;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
@@ -31,7 +33,7 @@ final class ExistingLogCheck {
     private final DivergenceFinder divergence;
     private final RecopyCheck recopyCheck;
     private final LeaderCalls.Topic topic;
-    private final Set<Permit> permits;
+    private final Set<Flag> permits;
     private final Consumer<TruncationPreview> done;
     private final List<String> problems = new ArrayList<>();
     private final List<Range> diverged = new ArrayList<>();
@@ -47,7 +49,7 @@ final class ExistingLogCheck {
             DivergenceFinder divergence,
             RecopyCheck recopyCheck,
             LeaderCalls.Topic topic,
-            Set<Permit> permits,
+            Set<Flag> permits,
             Consumer<TruncationPreview> done) {
         this.mirror = mirror;
         this.source = source;
@@ -156,7 +158,7 @@ final class ExistingLogCheck {
     }
 
     private boolean restores() {
-        return permits.contains(Permit.RESTORE);
+        return permits.contains(Mark.RESTORE);
     }
 
     private void checkIdentity(MirrorPartition id, LastPosition stop, Found.Point point) {

@@ -1,5 +1,7 @@
 package io.kagami.mirror.copy.start;
 
+import io.kagami.mirror.core.Flag;
+import io.kagami.mirror.core.Mark;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -48,12 +50,12 @@ public final class ExistingTopicCheck {
     private final RejoinGate rejoin;
     private final ClusterMetadata.Topic topic;
     private final LocalTopic destination;
-    private final Set<Permit> permits;
+    private final Set<Flag> permits;
 
     /** See {@link PartitionLeaders#previewTruncation}. */
     public interface Previewer {
         CompletableFuture<TruncationPreview> preview(
-                LocalTopic topic, Set<Permit> permits, List<KnownCommon.Memory> sourceMemory);
+                LocalTopic topic, Set<Flag> permits, List<KnownCommon.Memory> sourceMemory);
     }
 
     ExistingTopicCheck(
@@ -64,7 +66,7 @@ public final class ExistingTopicCheck {
             RejoinGate rejoin,
             ClusterMetadata.Topic topic,
             LocalTopic destination,
-            Set<Permit> permits) {
+            Set<Flag> permits) {
         this.mirror = mirror;
         this.source = source;
         this.previewer = previewer;
@@ -177,7 +179,7 @@ public final class ExistingTopicCheck {
 
     /** What a restore does to the records, or what a start leaves different. */
     private List<Notice> notices(TruncationPreview preview) {
-        boolean restores = permits.contains(Permit.RESTORE);
+        boolean restores = permits.contains(Mark.RESTORE);
         List<Notice> notices = new ArrayList<>();
         long offsets = preview.permitted().stream()
                 .mapToLong(each -> each.end() - each.from())
@@ -248,7 +250,7 @@ public final class ExistingTopicCheck {
     private CompletionStage<Void> recordGaps(TruncationPreview preview) {
         List<MirrorPartition> ids = mirror.partitionsOf(destination);
         return CompletableFuture.allOf(preview.recopies().stream()
-                .filter(gap -> !permits.contains(Permit.RESTORE) || gap.reason().outlastsRestore())
+                .filter(gap -> !permits.contains(Mark.RESTORE) || gap.reason().outlastsRestore())
                 .map(gap -> ids.get(gap.partition())
                         .ledgerEntry(
                                 mirror.executor().nowMs(),

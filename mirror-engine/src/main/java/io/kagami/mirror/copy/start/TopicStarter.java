@@ -1,5 +1,7 @@
 package io.kagami.mirror.copy.start;
 
+import io.kagami.mirror.core.Flag;
+import io.kagami.mirror.core.Mark;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -71,7 +73,7 @@ public final class TopicStarter {
     private final RejoinGate rejoin;
 
     /** @param acls the gate for the topics that this start creates */
-    private record Start(ClusterMetadata metadata, Set<Permit> permits, AclRounds acls, Observer observer) {}
+    private record Start(ClusterMetadata metadata, Set<Flag> permits, AclRounds acls, Observer observer) {}
 
     /** Follows the progress of a start. */
     public interface Observer {
@@ -168,7 +170,7 @@ public final class TopicStarter {
 
     /** As {@link #start}, but no name is taken for a pattern. */
     public CompletableFuture<List<TopicResult>> startNamed(
-            List<String> topics, Set<Permit> permits, Observer observer) {
+            List<String> topics, Set<Flag> permits, Observer observer) {
         if (topics.isEmpty()) {
             return completedFuture(List.of());
         }
@@ -263,13 +265,13 @@ public final class TopicStarter {
 
     /** Starts the topics, a few at a time, and completes with one result each. */
     public CompletableFuture<List<TopicResult>> startAll(
-            List<String> names, ClusterMetadata metadata, Set<Permit> permits) {
+            List<String> names, ClusterMetadata metadata, Set<Flag> permits) {
         return startAll(names, metadata, permits, new Observer() {});
     }
 
     /** The copy of a topic that the mirror has already, such as one that is restored, becomes no more open than it is. */
     private CompletableFuture<List<TopicResult>> startAll(
-            List<String> names, ClusterMetadata metadata, Set<Permit> permits, Observer observer) {
+            List<String> names, ClusterMetadata metadata, Set<Flag> permits, Observer observer) {
         Map<Boolean, List<String>> own = names.stream()
                 .collect(Collectors.partitioningBy(name -> mirror.cluster()
                         .topic(name)
@@ -289,7 +291,7 @@ public final class TopicStarter {
     }
 
     private CompletableFuture<List<TopicResult>> startAdmitted(
-            List<String> names, ClusterMetadata metadata, Set<Permit> permits, Observer observer) {
+            List<String> names, ClusterMetadata metadata, Set<Flag> permits, Observer observer) {
         if (names.isEmpty()) {
             return completedFuture(List.of());
         }
@@ -440,7 +442,7 @@ public final class TopicStarter {
         if (skipped.isPresent()) {
             return completedFuture(skipped.get());
         }
-        Set<Permit> permits = start.permits();
+        Set<Flag> permits = start.permits();
         Optional<LocalTopic> local = mirror.cluster().topic(topic.name());
         if (local.isEmpty()) {
             return starts.resolve(topic, configs, all -> create(topic, all, start));
@@ -529,16 +531,16 @@ public final class TopicStarter {
     }
 
     /** Discovery and a start command may race to create a topic; both then succeed. */
-    private boolean startedMeanwhile(ClusterMetadata.Topic topic, Set<Permit> permits) {
+    private boolean startedMeanwhile(ClusterMetadata.Topic topic, Set<Flag> permits) {
         return mirror.cluster()
                 .topic(topic.name())
                 .filter(destination -> mirror.name().equals(destination.mirror())
                         && destination.role().isFetched())
                 .filter(destination -> destination.sourceTopicId().equals(topic.topicId()))
                 .filter(destination -> permits.stream()
-                        .allMatch(permit -> permit == Permit.RESTORE
+                        .allMatch(permit -> permit == Mark.RESTORE
                                 ? destination.role().isRestoring()
-                                : destination.role().permits(permit)))
+                                : permit instanceof Permit option && destination.role().permits(option)))
                 .isPresent();
     }
 }

@@ -1,5 +1,7 @@
 package io.kagami.mirror.core.role;
 
+import io.kagami.mirror.core.Flag;
+import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Forwarding;
 import io.kagami.mirror.core.Permit;
@@ -21,14 +23,14 @@ import java.util.stream.Stream;
  * @param permits the permissions of the last command, and the marks of its kind and of a refill
  * @param push null unless the topic has been pushed since it was last mirrored
  */
-public record RoleFlags(String mirror, Desired desired, Set<Permit> permits, Forwarding forwarding, Push push) {
+public record RoleFlags(String mirror, Desired desired, Set<Flag> permits, Forwarding forwarding, Push push) {
     /** The marks that a handover leaves on the topic that it makes a mirror topic again. */
-    public static final Set<Permit> AFTER_HANDOVER = Set.of(Permit.HANDOVER, Permit.COPY_BACK);
+    public static final Set<Flag> AFTER_HANDOVER = Set.of(Mark.HANDOVER, Mark.COPY_BACK);
 
-    private static final Set<Permit> REFILL_MARKS = Set.of(Permit.RESTORE, Permit.COPY_BACK, Permit.RECOPYING);
-    private static final Set<Permit> STOP_OPTIONS =
-            Set.of(Permit.LATEST_OFFSETS, Permit.OFFSET_GAP, Permit.CONSISTENT, Permit.UNDO);
-    private static final Set<Permit> PERMISSIONS =
+    private static final Set<Flag> REFILL_MARKS = Set.of(Mark.RESTORE, Mark.COPY_BACK, Mark.RECOPYING);
+    private static final Set<Flag> STOP_OPTIONS =
+            Set.of(Permit.LATEST_OFFSETS, Permit.OFFSET_GAP, Permit.CONSISTENT, Mark.UNDO);
+    private static final Set<Flag> PERMISSIONS =
             Set.of(Permit.TRUNCATE_LOCAL, Permit.FROM_SCRATCH, Permit.RECOPY, Permit.ACCEPT_CONFIG);
 
     /** @param anyReadOnly whether a partition is read-only; it is asked only of a stopped topic */
@@ -77,41 +79,41 @@ public record RoleFlags(String mirror, Desired desired, Set<Permit> permits, For
 
     /** A restore and a copy-back end only when the topic has caught up, so they cover a recopy that was requested meanwhile. */
     private Refill refill() {
-        if (permits.contains(Permit.RESTORE)) {
+        if (permits.contains(Mark.RESTORE)) {
             return Refill.RESTORE;
-        } else if (permits.contains(Permit.COPY_BACK)) {
+        } else if (permits.contains(Mark.COPY_BACK)) {
             return Refill.COPY_BACK;
         }
-        return permits.contains(Permit.RECOPYING) || permits.stream().anyMatch(RoleFlags::emptiesLog)
+        return permits.contains(Mark.RECOPYING) || permits.stream().anyMatch(RoleFlags::emptiesLog)
                 ? Refill.RECOPY
                 : Refill.NONE;
     }
 
     private Trigger trigger() {
-        if (permits.contains(Permit.RECOVER)) {
+        if (permits.contains(Mark.RECOVER)) {
             return Trigger.RECOVER;
         }
-        return permits.contains(Permit.HANDOVER) ? Trigger.HANDOVER : Trigger.NONE;
+        return permits.contains(Mark.HANDOVER) ? Trigger.HANDOVER : Trigger.NONE;
     }
 
-    private static boolean emptiesLog(Permit permit) {
+    private static boolean emptiesLog(Flag permit) {
         return permit == Permit.RECOPY || permit == Permit.FROM_SCRATCH;
     }
 
     /** What a recover command stores. */
-    public static Set<Permit> ofRecover(Set<Permit> permissions) {
-        return Stream.concat(permissions.stream(), Stream.of(Permit.RECOVER)).collect(Collectors.toUnmodifiableSet());
+    public static Set<Flag> ofRecover(Set<Flag> permissions) {
+        return Stream.concat(permissions.stream(), Stream.of(Mark.RECOVER)).collect(Collectors.toUnmodifiableSet());
     }
 
     /** The command that has proposed this desired state. */
-    public static Command commandOf(Desired next, Set<Permit> given) {
+    public static Command commandOf(Desired next, Set<Flag> given) {
         return switch (next) {
             case PAUSED -> Command.PAUSE;
             case STOPPED -> given.contains(Permit.DRAIN) ? Command.DRAIN : Command.FAILOVER;
             case MIRRORING ->
                 given.contains(Permit.RECOPY)
                         ? Command.RECOPY
-                        : given.contains(Permit.RECOVER) ? Command.RECOVER : Command.RESUME;
+                        : given.contains(Mark.RECOVER) ? Command.RECOVER : Command.RESUME;
         };
     }
 
@@ -120,27 +122,27 @@ public record RoleFlags(String mirror, Desired desired, Set<Permit> permits, For
      *
      * @param format8 whether all nodes can read the mark that replaces the permission of an unfinished recopy
      */
-    public Set<Permit> after(Desired next, Set<Permit> given, boolean format8) {
+    public Set<Flag> after(Desired next, Set<Flag> given, boolean format8) {
         boolean recopying = format8 && permits.stream().anyMatch(RoleFlags::emptiesLog);
         return select(
-                Set.of(Permit.values()),
+                Set.copyOf(Flag.all()),
                 permit -> REFILL_MARKS.contains(permit)
                         ? next != Desired.STOPPED
-                                && (permits.contains(permit) || (recopying && permit == Permit.RECOPYING))
+                                && (permits.contains(permit) || (recopying && permit == Mark.RECOPYING))
                         : given.contains(permit));
     }
 
     /** The permits once the topic has caught up. Before format version 8, the permission of a recopy stays until the next command. */
-    public Set<Permit> afterRefill(boolean format8) {
+    public Set<Flag> afterRefill(boolean format8) {
         return select(permits, permit -> !REFILL_MARKS.contains(permit) && !(format8 && emptiesLog(permit)));
     }
 
     /** A repeated commit still needs to know that the stop was a drain. */
-    public Set<Permit> afterDeletionOfMirror(boolean format8) {
+    public Set<Flag> afterDeletionOfMirror(boolean format8) {
         return select(permits, permit -> format8 && permit == Permit.DRAIN);
     }
 
-    private static Set<Permit> select(Set<Permit> permits, Predicate<Permit> test) {
+    private static Set<Flag> select(Set<Flag> permits, Predicate<Flag> test) {
         return permits.stream().filter(test).collect(Collectors.toUnmodifiableSet());
     }
 }

@@ -1,5 +1,7 @@
 package io.kagami.mirror.core.role;
 
+import io.kagami.mirror.core.Flag;
+import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
 import java.util.Optional;
@@ -29,7 +31,7 @@ public sealed interface TopicRole {
      * @param forwarded whether writes were forwarded until then
      * @param options those of the failover that its steps must follow
      */
-    record Stop(String mirror, boolean drained, boolean forced, boolean forwarded, Set<Permit> options) {
+    record Stop(String mirror, boolean drained, boolean forced, boolean forwarded, Set<Flag> options) {
         public static final Stop NONE = new Stop(null, false, false, false, Set.of());
 
         /** Whether the failover goes to the consistent cut. Only its receipt tells whether it has reached it. */
@@ -38,7 +40,7 @@ public sealed interface TopicRole {
         }
 
         public boolean isUndo() {
-            return options.contains(Permit.UNDO);
+            return options.contains(Mark.UNDO);
         }
 
         public boolean hasOffsetGap() {
@@ -53,7 +55,7 @@ public sealed interface TopicRole {
     }
 
     /** @param permissions what the last command has allowed; the next one withdraws it */
-    record Mirrored(String mirror, boolean paused, Refill refill, Trigger trigger, Set<Permit> permissions)
+    record Mirrored(String mirror, boolean paused, Refill refill, Trigger trigger, Set<Flag> permissions)
             implements TopicRole {}
 
     /**

@@ -1,5 +1,8 @@
 package io.kagami.mirror.failover.core;
 
+import java.util.LinkedHashSet;
+import io.kagami.mirror.core.Flag;
+import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.cut.core.CutPlan;
@@ -46,19 +49,19 @@ public record FailoverChoice(Mode mode, Long offsetGap) {
         }
 
         /** Those that the options of a request ask for. */
-        public static Stream<Mode> in(Set<Permit> options) {
+        public static Stream<Mode> in(Set<Flag> options) {
             return Stream.of(values()).filter(mode -> options.contains(mode.option));
         }
     }
 
     /** What {@link #applyTo} has added to a request. */
     public static FailoverChoice appliedTo(OperationRequest request) {
-        Set<Permit> options = request.selection().permits();
+        Set<Flag> options = request.selection().permits();
         return new FailoverChoice(
-                options.contains(Permit.STORED_MODE)
+                options.contains(Mark.STORED_MODE)
                         ? Mode.in(options).findAny().orElse(null)
                         : null,
-                options.contains(Permit.STORED_GAP) ? request.offsetGap() : null);
+                options.contains(Mark.STORED_GAP) ? request.offsetGap() : null);
     }
 
     /** Adds the options that a failover leaves open, and marks them as stored. Any other operation, such as a drain, stays as it is. */
@@ -66,10 +69,10 @@ public record FailoverChoice(Mode mode, Long offsetGap) {
         if (request.kind() != MirrorOperation.Kind.STOP) {
             return request;
         }
-        Set<Permit> options = EnumSet.noneOf(Permit.class);
+        Set<Flag> options = new LinkedHashSet<>();
         options.addAll(request.selection().permits());
         if (mode != null && Mode.in(options).findAny().isEmpty()) {
-            options.addAll(Set.of(mode.option, Permit.STORED_MODE));
+            options.addAll(Set.of(mode.option, Mark.STORED_MODE));
         }
         if (offsetGap == null
                 || offsetGap == OffsetGap.NONE
@@ -77,7 +80,7 @@ public record FailoverChoice(Mode mode, Long offsetGap) {
                 || options.contains(Permit.NO_OFFSET_GAP)) {
             return request.withPermits(options);
         }
-        options.addAll(Set.of(Permit.OFFSET_GAP, Permit.STORED_GAP));
+        options.addAll(Set.of(Permit.OFFSET_GAP, Mark.STORED_GAP));
         return request.withPermits(options).withOffsetGap(offsetGap);
     }
 

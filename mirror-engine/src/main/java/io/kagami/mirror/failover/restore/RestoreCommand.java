@@ -1,5 +1,7 @@
 package io.kagami.mirror.failover.restore;
 
+import io.kagami.mirror.core.Flag;
+import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.copy.start.TopicStarter;
@@ -167,8 +169,8 @@ public final class RestoreCommand implements Runnable, TopicStarter.Observer, St
         });
         total = unfinished.size();
         operation.advance(State.STARTING, started, total);
-        Set<Permit> permits =
-                operation.request().isDryRun() ? Set.of(Permit.RESTORE, Permit.DRY_RUN) : Set.of(Permit.RESTORE);
+        Set<Flag> permits =
+                operation.request().isDryRun() ? Set.of(Mark.RESTORE, Permit.DRY_RUN) : Set.of(Mark.RESTORE);
         return starter.startNamed(names, permits, this);
     }
 

@@ -1,5 +1,8 @@
 package io.kagami.mirror.failover.stop;
 
+import java.util.LinkedHashSet;
+import io.kagami.mirror.core.Flag;
+import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.failover.core.FailoverChoice;
@@ -13,21 +16,21 @@ import java.util.stream.Collectors;
  *
  * @param offsetGap see {@link OperationRequest#offsetGap}
  */
-public record FailoverOptions(Set<Permit> permits, long offsetGap) {
-    private static final Set<Permit> ORIGINS =
-            Set.of(Permit.STORED_MODE, Permit.STORED_GAP, Permit.COVERED_OFFSETS, Permit.NO_OFFSET_GAP);
+public record FailoverOptions(Set<Flag> permits, long offsetGap) {
+    private static final Set<Flag> ORIGINS =
+            Set.of(Mark.STORED_MODE, Mark.STORED_GAP, Permit.COVERED_OFFSETS, Permit.NO_OFFSET_GAP);
 
     public static FailoverOptions of(OperationRequest request) {
         return new FailoverOptions(request.selection().permits(), request.offsetGap());
     }
 
     /** What the topics' desired state stores. It does not depend on where the options came from. */
-    Set<Permit> recorded() {
+    Set<Flag> recorded() {
         return permits.stream().filter(permit -> !ORIGINS.contains(permit)).collect(Collectors.toUnmodifiableSet());
     }
 
     boolean hasStoredMode() {
-        return permits.contains(Permit.STORED_MODE);
+        return permits.contains(Mark.STORED_MODE);
     }
 
     boolean drains() {
@@ -48,7 +51,7 @@ public record FailoverOptions(Set<Permit> permits, long offsetGap) {
     }
 
     FailoverOptions atCut() {
-        Set<Permit> all = EnumSet.of(Permit.CONSISTENT);
+        Set<Flag> all = new LinkedHashSet<>(Set.of(Permit.CONSISTENT));
         all.addAll(permits);
         return new FailoverOptions(all, offsetGap);
     }

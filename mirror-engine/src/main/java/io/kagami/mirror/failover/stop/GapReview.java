@@ -1,5 +1,6 @@
 package io.kagami.mirror.failover.stop;
 
+import io.kagami.mirror.core.Flag;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.failover.core.OffsetGap;
 import io.kagami.protocol.status.Notice;
@@ -30,7 +31,7 @@ record GapReview(Notice refusal, Map<String, List<Planned>> topics, List<Notice>
     }
 
     /** Adds the mark of a gap to the permits that the stop records. */
-    Set<Permit> addTo(Set<Permit> permits) {
+    Set<Flag> addTo(Set<Flag> permits) {
         return topics.isEmpty()
                 ? permits
                 : Stream.concat(permits.stream(), Stream.of(Permit.OFFSET_GAP)).collect(Collectors.toUnmodifiableSet());

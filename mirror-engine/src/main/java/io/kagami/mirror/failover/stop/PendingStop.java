@@ -1,5 +1,6 @@
 package io.kagami.mirror.failover.stop;
 
+import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.copy.start.MissingTopics;
@@ -189,7 +190,7 @@ final class PendingStop {
     /** A stored gap does not apply to a topic that was drained or failed over before this command. */
     boolean expectsGap(LocalTopic topic) {
         return options.hasOffsetGap()
-                && (operation.precedes(topic) || !options.permits().contains(Permit.STORED_GAP));
+                && (operation.precedes(topic) || !options.permits().contains(Mark.STORED_GAP));
     }
 
     private void onStopped(LocalTopic topic) {

@@ -1,5 +1,6 @@
 package io.kagami.mirror.failover.stop;
 
+import io.kagami.mirror.core.Flag;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.copy.start.Discovery;
@@ -246,7 +247,7 @@ final class StopRun implements Steps<StopState> {
     }
 
     /** Completes when the metadata has the stop. */
-    private CompletableFuture<Void> record(List<String> admitted, Set<Permit> permits) {
+    private CompletableFuture<Void> record(List<String> admitted, Set<Flag> permits) {
         if (operation.hasEnded()) {
             return CompletableFuture.completedFuture(null);
         }

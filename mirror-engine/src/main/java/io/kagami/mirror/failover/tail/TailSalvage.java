@@ -1,5 +1,6 @@
 package io.kagami.mirror.failover.tail;
 
+import io.kagami.mirror.core.Flag;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.Failpoint;
@@ -87,7 +88,7 @@ public final class TailSalvage {
             List<LocalTopic> stopped = selection.topics().stream()
                     .filter(topic -> topic.role().isStopped())
                     .toList();
-            Set<Permit> options = request.permits();
+            Set<Flag> options = request.permits();
             boolean appends = options.contains(Permit.APPEND);
             List<LocalTopic> registries = appends && !stopped.isEmpty() ? otherRegistries(stopped) : List.of();
             return (appends ? tails.appender().prune() : completedFuture(null))
@@ -138,7 +139,7 @@ public final class TailSalvage {
     }
 
     private CompletableFuture<Map<String, List<Progress>>> saveAll(
-            Map<String, List<Reading>> readings, Set<Permit> options) {
+            Map<String, List<Reading>> readings, Set<Flag> options) {
         List<Reading> all = readings.values().stream().flatMap(List::stream).toList();
         long deadlineMs = mirror.executor().elapsedMs() + WORK_MS;
         Optional<Reading> registry = all.stream()
@@ -158,7 +159,7 @@ public final class TailSalvage {
     }
 
     private CompletableFuture<List<Progress>> saveTopic(
-            List<Reading> topic, Flow.Gate partitions, long deadlineMs, Set<Permit> options) {
+            List<Reading> topic, Flow.Gate partitions, long deadlineMs, Set<Flag> options) {
         return Stages.branch(
                 options.contains(Permit.APPEND) && isRecreated(topic)
                         ? place(topic, deadlineMs, options)
@@ -211,7 +212,7 @@ public final class TailSalvage {
     }
 
     /** Completes with null if the next request must continue. */
-    private CompletableFuture<KeyPlacement> place(List<Reading> topic, long deadlineMs, Set<Permit> options) {
+    private CompletableFuture<KeyPlacement> place(List<Reading> topic, long deadlineMs, Set<Flag> options) {
         Optional<String> unknown =
                 topic.stream().map(Reading::unknown).filter(Objects::nonNull).findFirst();
         if (unknown.isPresent()) {
@@ -254,7 +255,7 @@ public final class TailSalvage {
     }
 
     private CompletableFuture<Progress> save(
-            Reading reading, KeyPlacement placement, long deadlineMs, Set<Permit> options) {
+            Reading reading, KeyPlacement placement, long deadlineMs, Set<Flag> options) {
         Tail tail = reading.tail();
         Progress none = new Progress(tail, 0, false, null);
         if (reading.unknown() != null) {
@@ -295,7 +296,7 @@ public final class TailSalvage {
     }
 
     private CompletableFuture<Progress> append(
-            Reading reading, KeyPlacement placement, Progress sum, long to, Set<Permit> options) {
+            Reading reading, KeyPlacement placement, Progress sum, long to, Set<Flag> options) {
         boolean dryRun = options.contains(Permit.DRY_RUN);
         boolean onlyCounts = keepsValues(reading.topic(), options);
         Transactions transactions = transactions(reading.topic(), options);
@@ -326,12 +327,12 @@ public final class TailSalvage {
     }
 
     /** Such a topic may still pass a tail that has nothing to append, such as the skipped transactions of a changelog. */
-    private boolean keepsValues(LocalTopic topic, Set<Permit> options) {
+    private boolean keepsValues(LocalTopic topic, Set<Flag> options) {
         return mirror.compacted(topic.name()) && !options.contains(Permit.FORCE);
     }
 
     /** Applications that resume from their group offsets compute their transactions again. No log says which input a transaction had. */
-    private Transactions transactions(LocalTopic topic, Set<Permit> options) {
+    private Transactions transactions(LocalTopic topic, Set<Flag> options) {
         if (options.contains(Permit.APPEND_TRANSACTIONS)) {
             return Transactions.APPEND;
         }
@@ -382,7 +383,7 @@ public final class TailSalvage {
     }
 
     private TopicResult result(
-            LocalTopic topic, List<Progress> partitions, Set<Permit> options, List<Notice> warnings) {
+            LocalTopic topic, List<Progress> partitions, Set<Flag> options, List<Notice> warnings) {
         Map<String, List<Integer>> failed = IntStream.range(0, partitions.size())
                 .filter(number -> partitions.get(number).problem() != null)
                 .boxed()

@@ -1,5 +1,6 @@
 package io.kagami.mirror.forward.coordinator;
 
+import io.kagami.mirror.core.Flag;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -41,7 +42,7 @@ public record ForwardCommand(
         SourceCluster source,
         PartitionLeaders leaders,
         Consumer<Set<String>> cancelDrains) {
-    public CompletableFuture<List<TopicResult>> run(List<LocalTopic> topics, Set<Permit> permits) {
+    public CompletableFuture<List<TopicResult>> run(List<LocalTopic> topics, Set<Flag> permits) {
         boolean dryRun = permits.contains(Permit.DRY_RUN);
         boolean off = permits.contains(Permit.OFF);
         List<TopicResult> refused = new ArrayList<>();

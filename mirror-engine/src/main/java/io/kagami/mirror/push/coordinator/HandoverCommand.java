@@ -1,5 +1,6 @@
 package io.kagami.mirror.push.coordinator;
 
+import io.kagami.mirror.core.Mark;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -130,7 +131,7 @@ final class HandoverCommand implements Runnable {
         TargetAccess access =
                 new TargetAccess(peers, open.stream().map(PushedTopic::name).toList());
         // An undo returns the topic to the cluster whose ACLs it had.
-        boolean undo = operation.request().selection().permits().contains(Permit.UNDO);
+        boolean undo = operation.request().selection().permits().contains(Mark.UNDO);
         return peers.flow()
                 .each(
                         open,

@@ -1,5 +1,6 @@
 package io.kagami.mirror.push.coordinator;
 
+import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.loop.Halt;
@@ -35,7 +36,7 @@ record HandoverRetention(PushPeers peers, Operation operation, PushedTopic topic
 
     Optional<Notice> obstacle() {
         List<String> shorter = peers.configs(topic).last().shorterRetention();
-        boolean undo = operation.request().selection().permits().contains(Permit.UNDO);
+        boolean undo = operation.request().selection().permits().contains(Mark.UNDO);
         return acceptable()
                 .filter(cause -> !isAccepted())
                 .or(() -> PushResults.naming(

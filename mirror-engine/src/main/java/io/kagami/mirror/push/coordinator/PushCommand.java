@@ -1,5 +1,6 @@
 package io.kagami.mirror.push.coordinator;
 
+import io.kagami.mirror.core.Mark;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -226,7 +227,7 @@ final class PushCommand implements Runnable {
             throw new Halt(StatusCode.NOT_ON_BUFFER.of("action", "push a topic again from its start"));
         }
         requireNoEarlierStart(local.name());
-        return (request.permits().contains(Permit.UNDO)
+        return (request.permits().contains(Mark.UNDO)
                         ? undos.apply(local.name())
                         : requireProtection(local).thenApply(allowed -> SavedTarget.NONE))
                 .thenCompose(saved -> new PushStart(peers, operation, local, saved).start());

@@ -1,5 +1,6 @@
 package io.kagami.mirror.push.coordinator;
 
+import io.kagami.mirror.core.Mark;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -98,7 +99,7 @@ public final class Pushes {
     /** All topics of an undo's step belong to that undo. */
     private PushPeers peersOf(Operation operation) {
         TopicRequest selection = operation.request().selection();
-        return selection.permits().contains(Permit.UNDO)
+        return selection.permits().contains(Mark.UNDO)
                 ? peers.forTopic(selection.topics().get(0))
                 : peers;
     }

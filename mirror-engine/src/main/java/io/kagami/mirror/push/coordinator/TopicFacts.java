@@ -1,5 +1,6 @@
 package io.kagami.mirror.push.coordinator;
 
+import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.config.Policy;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicRequest;
@@ -49,7 +50,7 @@ record TopicFacts(
                     request.permits().contains(Permit.RECREATE),
                     request.permits().contains(Permit.ACCEPT_CONFIG),
                     request.permits().contains(Permit.ACCEPT_MARKERS),
-                    request.permits().contains(Permit.UNDO));
+                    request.permits().contains(Mark.UNDO));
         }
 
         /** For the topic that an accepted plan has prepared. That plan has judged the result. */

@@ -1,5 +1,6 @@
 package io.kagami.mirror.runtime.coordinator;
 
+import io.kagami.mirror.core.Flag;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -67,7 +68,7 @@ final class MirrorCommands {
      *
      * @param confirmed see {@link ConfigAcceptance#keepUncounted}
      */
-    CompletableFuture<List<TopicResult>> recover(TopicSelection selected, Set<Permit> permits, List<String> confirmed) {
+    CompletableFuture<List<TopicResult>> recover(TopicSelection selected, Set<Flag> permits, List<String> confirmed) {
         boolean previewsRecopy = permits.contains(Permit.RECOPY) && permits.contains(Permit.DRY_RUN);
         if (!permits.contains(Permit.ACCEPT_CONFIG) && !previewsRecopy) {
             return recheckAndRecover(selected, permits);
@@ -84,7 +85,7 @@ final class MirrorCommands {
     }
 
     private CompletableFuture<List<TopicResult>> keepAndRecover(
-            TopicSelection selected, Set<Permit> permits, List<String> confirmed) {
+            TopicSelection selected, Set<Flag> permits, List<String> confirmed) {
         return acceptance.keepUncounted(selected.topics(), confirmed).thenCompose(kept -> {
             Map<String, List<Notice>> notes = kept.stream()
                     .filter(result -> result.errorCode() == 0)
@@ -104,7 +105,7 @@ final class MirrorCommands {
                 .toList();
     }
 
-    private CompletableFuture<List<TopicResult>> recheckAndRecover(TopicSelection selected, Set<Permit> permits) {
+    private CompletableFuture<List<TopicResult>> recheckAndRecover(TopicSelection selected, Set<Flag> permits) {
         if (permits.contains(Permit.DRY_RUN)) {
             return recoverNow(selected, permits);
         }
@@ -118,7 +119,7 @@ final class MirrorCommands {
                 .thenCompose(done -> recoverNow(selected, permits));
     }
 
-    private CompletableFuture<List<TopicResult>> recoverNow(TopicSelection selected, Set<Permit> permits) {
+    private CompletableFuture<List<TopicResult>> recoverNow(TopicSelection selected, Set<Flag> permits) {
         List<TopicResult> results = new ArrayList<>(selected.refused());
         List<String> toChange = new ArrayList<>();
         List<String> toMirror = new ArrayList<>();
@@ -159,7 +160,7 @@ final class MirrorCommands {
             return completedFuture(results);
         }
         // Partitions read the permits from this metadata record when they align.
-        Set<Permit> stored = RoleFlags.ofRecover(permits);
+        Set<Flag> stored = RoleFlags.ofRecover(permits);
         return outcomes.stateEpochs(toMirror)
                 .thenCompose(before -> propose(toMirror, Desired.MIRRORING, stored)
                         .thenCompose(proposed -> {
@@ -221,7 +222,7 @@ final class MirrorCommands {
         return new TopicResult(topic.name(), Errors.NONE.code(), verdict.proceeds() ? null : unchanged);
     }
 
-    private CompletableFuture<Void> propose(List<String> topics, Desired to, Set<Permit> permits) {
+    private CompletableFuture<Void> propose(List<String> topics, Desired to, Set<Flag> permits) {
         if (topics.isEmpty()) {
             return completedFuture(null);
         }

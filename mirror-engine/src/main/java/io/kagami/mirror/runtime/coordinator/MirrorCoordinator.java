@@ -1,5 +1,6 @@
 package io.kagami.mirror.runtime.coordinator;
 
+import io.kagami.mirror.core.Flag;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -283,13 +284,13 @@ public final class MirrorCoordinator implements CoordinatorCalls {
     }
 
     @Override
-    public CompletionStage<List<TopicResult>> recover(List<String> topics, List<String> exclude, Set<Permit> permits) {
+    public CompletionStage<List<TopicResult>> recover(List<String> topics, List<String> exclude, Set<Flag> permits) {
         return recoverConfirmed(topics, exclude, permits, List.of());
     }
 
     @Override
     public CompletionStage<List<TopicResult>> recoverConfirmed(
-            List<String> topics, List<String> exclude, Set<Permit> permits, List<String> keptIds) {
+            List<String> topics, List<String> exclude, Set<Flag> permits, List<String> keptIds) {
         boolean sparesHeld = !permits.contains(Permit.ACCEPT_CONFIG)
                 && Stream.of(Permit.TRUNCATE_LOCAL, Permit.FROM_SCRATCH, Permit.RECOPY)
                         .anyMatch(permits::contains);
@@ -600,7 +601,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         }
 
         @Override
-        public CompletableFuture<List<TopicResult>> recover(String topic, Set<Permit> permits) {
+        public CompletableFuture<List<TopicResult>> recover(String topic, Set<Flag> permits) {
             return commands.recover(TopicSelection.of(mirror, List.of(topic), List.of()), permits, List.of());
         }
     }

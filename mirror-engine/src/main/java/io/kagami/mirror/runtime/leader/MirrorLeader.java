@@ -1,5 +1,6 @@
 package io.kagami.mirror.runtime.leader;
 
+import io.kagami.mirror.core.Flag;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.log.core.Removal;
@@ -498,7 +499,7 @@ public final class MirrorLeader implements LeaderCalls {
     /** Reads the source's metadata and the stored positions first, because the topic need not be in a mirror. */
     @Override
     public CompletionStage<TruncationPreview> previewTruncation(
-            Topic topic, List<MirrorPartition> ids, Set<Permit> permits, List<KnownCommon.Memory> sourceMemory) {
+            Topic topic, List<MirrorPartition> ids, Set<Flag> permits, List<KnownCommon.Memory> sourceMemory) {
         List<Integer> numbers = ids.stream().map(MirrorPartition::partition).toList();
         return Stages.branch(
                 shared.source()

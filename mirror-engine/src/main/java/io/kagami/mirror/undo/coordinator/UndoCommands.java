@@ -1,5 +1,7 @@
 package io.kagami.mirror.undo.coordinator;
 
+import io.kagami.mirror.core.Flag;
+import io.kagami.mirror.core.Mark;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -23,7 +25,7 @@ import java.util.concurrent.CompletableFuture;
 /** Runs the stops, restores, pushes and handovers of one undo as ordinary stored operations, and shows what they wait for. Used on the mirror's loop only. */
 record UndoCommands(UndoContext context, Operation undo, UndoProgress progress) {
     /** Completes with the results of its topics. */
-    CompletableFuture<List<TopicResult>> run(Kind kind, List<String> topics, Permit... permits) {
+    CompletableFuture<List<TopicResult>> run(Kind kind, List<String> topics, Flag... permits) {
         if (topics.isEmpty()) {
             return completedFuture(List.of());
         }
@@ -44,7 +46,7 @@ record UndoCommands(UndoContext context, Operation undo, UndoProgress progress) 
         List<OperationRequest> running = mirror.cluster().operations().of(mirror.name()).stream()
                 .map(StoredOperation::request)
                 .filter(request ->
-                        request != null && request.selection().permits().contains(Permit.UNDO))
+                        request != null && request.selection().permits().contains(Mark.UNDO))
                 .filter(request -> topics.stream()
                         .anyMatch(name -> request.selection().topics().contains(name)
                                 || request.selection().topics().contains(CommandText.onlyMatching(name))))

@@ -1,5 +1,7 @@
 package io.kagami.mirror.undo.coordinator;
 
+import io.kagami.mirror.core.Flag;
+import io.kagami.mirror.core.Mark;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -169,7 +171,7 @@ final class UndoReview {
     }
 
     private CompletableFuture<?> findPast(List<String> names) {
-        if (!has(Permit.TO_POINT) || names.isEmpty()) {
+        if (!has(Mark.TO_POINT) || names.isEmpty()) {
             return completedFuture(null);
         }
         List<String> all = mirror.cluster().topicsOf(mirror.name()).stream()
@@ -329,7 +331,7 @@ final class UndoReview {
         }
     }
 
-    private boolean has(Permit permit) {
+    private boolean has(Flag permit) {
         return request.selection().permits().contains(permit);
     }
 }

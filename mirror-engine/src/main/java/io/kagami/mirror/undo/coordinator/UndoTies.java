@@ -1,5 +1,6 @@
 package io.kagami.mirror.undo.coordinator;
 
+import io.kagami.mirror.core.Mark;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.core.OperationRequest;
@@ -47,7 +48,7 @@ record UndoTies(UndoContext context, OperationRequest request, UndoReview review
         }
         // The groups of a point get their offsets together.
         boolean together =
-                names.size() < 2 || request.selection().permits().contains(Permit.TO_POINT) || !stored.isSupported();
+                names.size() < 2 || request.selection().permits().contains(Mark.TO_POINT) || !stored.isSupported();
         return (together
                         ? completedFuture(names.isEmpty() ? List.<List<String>>of() : List.of(List.copyOf(names)))
                         : read(ties))

@@ -1,5 +1,6 @@
 package io.kagami.mirror.undo.coordinator;
 
+import io.kagami.mirror.core.Mark;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -333,7 +334,7 @@ public final class Undos {
                 .map(StoredOperation::request)
                 .anyMatch(request -> request != null
                         && request.kind() == MirrorOperation.Kind.STOP
-                        && request.selection().permits().contains(Permit.UNDO)
+                        && request.selection().permits().contains(Mark.UNDO)
                         && request.forcesStopOf(name));
     }
 

@@ -1,5 +1,6 @@
 package io.kagami.mirror.undo.coordinator;
 
+import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
@@ -92,7 +93,7 @@ final class UnitPush {
 
     /** A write that slips in before the source's topic is deleted makes the push refuse. */
     CompletableFuture<Optional<Obstacle>> begin() {
-        return commands.run(Kind.PUSH, topics.unpushed(), Permit.UNDO, Permit.RECREATE)
+        return commands.run(Kind.PUSH, topics.unpushed(), Mark.UNDO, Permit.RECREATE)
                 .thenApply(results -> {
                     Map<Boolean, List<TopicResult>> inUse = results.stream()
                             .collect(Collectors.partitioningBy(result -> result.causes().stream()
@@ -155,7 +156,7 @@ final class UnitPush {
 
     /** The source gets the configs from before the mistake, even where they remove more than its present ones. */
     CompletableFuture<Void> handOver() {
-        return commands.run(Kind.HANDOVER, topics.at(Position.PUSHED), Permit.UNDO, Permit.ACCEPT_CONFIG)
+        return commands.run(Kind.HANDOVER, topics.at(Position.PUSHED), Mark.UNDO, Permit.ACCEPT_CONFIG)
                 .thenAccept(notes::requireSuccess);
     }
 }

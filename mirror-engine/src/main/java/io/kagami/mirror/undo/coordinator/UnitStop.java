@@ -1,5 +1,6 @@
 package io.kagami.mirror.undo.coordinator;
 
+import io.kagami.mirror.core.Mark;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -147,7 +148,7 @@ final class UnitStop {
         if (!topics.at(Position.UNSTOPPED).containsAll(names)) {
             throw new Halt(StatusCode.SUPERSEDED.of());
         }
-        return commands.run(Kind.STOP, names, Permit.UNDO, Permit.FORCE, Permit.NO_OFFSET_GAP, offsets)
+        return commands.run(Kind.STOP, names, Mark.UNDO, Permit.FORCE, Permit.NO_OFFSET_GAP, offsets)
                 .handle((results, failure) -> {
                     if (names.stream().allMatch(context::isUnderWay)) {
                         return null;

@@ -1,5 +1,6 @@
 package io.kagami.mirror.copy.align;
 
+import io.kagami.mirror.core.Flag;
 import static io.kagami.mirror.Ports.port;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.stream.Collectors.joining;
@@ -260,7 +261,7 @@ final class AlignmentFixture {
         command(Origin.START, TopicRole.Refill.RESTORE, Set.of());
     }
 
-    private void command(Origin origin, TopicRole.Refill refill, Set<Permit> permits) {
+    private void command(Origin origin, TopicRole.Refill refill, Set<Flag> permits) {
         node.setRole(new TopicRole.Mirrored("m", false, refill, TopicRole.Trigger.NONE, permits));
         fetched.state = new PartitionState(Phase.LOG_ALIGNMENT, 1, origin, 0, null);
     }

@@ -1,5 +1,7 @@
 package io.kagami.mirror.core.role;
 
+import io.kagami.mirror.core.Flag;
+import io.kagami.mirror.core.Mark;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Desired;
@@ -116,18 +118,18 @@ class RoleRulesTest {
 
     /** Also those that only a race or an earlier release has stored. */
     private static List<RoleFlags> storable() {
-        List<Set<Permit>> marks = List.of(
+        List<Set<Flag>> marks = List.of(
                 Set.of(),
                 Set.of(Permit.DRAIN),
                 Set.of(Permit.FORCE),
                 Set.of(Permit.FROM_SCRATCH),
-                Set.of(Permit.RECOPYING),
-                Set.of(Permit.RESTORE),
-                Set.of(Permit.RESTORE, Permit.RECOVER, Permit.RECOPY),
-                Set.of(Permit.COPY_BACK, Permit.RECOPYING),
+                Set.of(Mark.RECOPYING),
+                Set.of(Mark.RESTORE),
+                Set.of(Mark.RESTORE, Mark.RECOVER, Permit.RECOPY),
+                Set.of(Mark.COPY_BACK, Mark.RECOPYING),
                 RoleFlags.AFTER_HANDOVER);
         List<RoleFlags> all = new ArrayList<>();
-        for (Set<Permit> permits : marks) {
+        for (Set<Flag> permits : marks) {
             for (Forwarding.Stage stage : Forwarding.Stage.values()) {
                 Stream.of(Desired.values())
                         .forEach(desired ->
@@ -234,7 +236,7 @@ class RoleRulesTest {
         assertThat(recopy.afterRefill(false)).containsExactly(Permit.RECOPY);
     }
 
-    private static TopicRole with(RoleFlags flags, Desired desired, Set<Permit> permits) {
+    private static TopicRole with(RoleFlags flags, Desired desired, Set<Flag> permits) {
         return new RoleFlags(flags.mirror(), desired, permits, flags.forwarding(), null).role(() -> false);
     }
 }

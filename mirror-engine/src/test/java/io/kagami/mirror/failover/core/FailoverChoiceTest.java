@@ -1,5 +1,7 @@
 package io.kagami.mirror.failover.core;
 
+import io.kagami.mirror.core.Flag;
+import io.kagami.mirror.core.Mark;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.OperationRequest;
@@ -17,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class FailoverChoiceTest {
     private static final FailoverChoice STORED = new FailoverChoice(Mode.CONSISTENT, 500L);
 
-    private static OperationRequest stop(Permit... options) {
+    private static OperationRequest stop(Flag... options) {
         return OperationRequest.stop("a", new TopicRequest(List.of("all"), List.of(), Set.of(options)), 0);
     }
 
@@ -25,7 +27,7 @@ class FailoverChoiceTest {
     void aRequestGetsWhatItLeavesOpen() {
         assertThat(STORED.applyTo(stop(Permit.FORCE)))
                 .isEqualTo(
-                        stop(Permit.FORCE, Permit.CONSISTENT, Permit.STORED_MODE, Permit.OFFSET_GAP, Permit.STORED_GAP)
+                        stop(Permit.FORCE, Permit.CONSISTENT, Mark.STORED_MODE, Permit.OFFSET_GAP, Mark.STORED_GAP)
                                 .withOffsetGap(500));
         assertThat(FailoverChoice.appliedTo(STORED.applyTo(stop(Permit.CONSISTENT)))
                         .status())

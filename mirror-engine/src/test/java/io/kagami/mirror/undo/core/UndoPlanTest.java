@@ -1,5 +1,6 @@
 package io.kagami.mirror.undo.core;
 
+import io.kagami.mirror.core.Mark;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Cuts;
@@ -95,7 +96,7 @@ class UndoPlanTest {
 
     @Test
     void itContinuesOnlyItsOwnStop() {
-        TopicRole.Stop own = new TopicRole.Stop("m", false, true, false, Set.of(Permit.UNDO));
+        TopicRole.Stop own = new TopicRole.Stop("m", false, true, false, Set.of(Mark.UNDO));
         TopicRole.Stop failover = new TopicRole.Stop("m", false, true, false, Set.of());
         assertThat(Stream.<TopicRole>of(
                                 new TopicRole.Stopping(own),

@@ -1,5 +1,6 @@
 package io.kagami.sim.mirror.swarm;
 
+import io.kagami.mirror.core.Mark;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.mirror.core.Desired;
@@ -370,7 +371,7 @@ public final class MirrorSwarm {
             Phase expected = topic.desired() == Desired.MIRRORING && !copies
                     ? Phase.FAILED
                     : Phase.valueOf(topic.desired().name());
-            if (copies && broken == null && topic.permits().contains(Permit.RESTORE)) {
+            if (copies && broken == null && topic.permits().contains(Mark.RESTORE)) {
                 problems.add(topic.name() + " is still being restored");
             }
             if (copies && topic.partitions() != world.source.logs(topic.name()).size()) {
