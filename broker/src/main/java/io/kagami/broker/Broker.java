@@ -1,10 +1,11 @@
 package io.kagami.broker;
 
-import io.kagami.broker.BrokerConfig.Listener;
 import io.kagami.broker.bucket.download.LogRefills;
 import io.kagami.broker.bucket.read.BucketReads;
 import io.kagami.broker.bucket.store.ObjectStores;
 import io.kagami.broker.config.Addresses;
+import io.kagami.broker.config.BrokerConfig;
+import io.kagami.broker.config.BrokerConfig.Listener;
 import io.kagami.broker.config.BucketConfig;
 import io.kagami.broker.config.MetricsConfig;
 import io.kagami.broker.config.StatusPageAccess;

@@ -8,6 +8,8 @@ import ch.qos.logback.core.rolling.FixedWindowRollingPolicy;
 import ch.qos.logback.core.rolling.RollingFileAppender;
 import ch.qos.logback.core.rolling.SizeBasedTriggeringPolicy;
 import ch.qos.logback.core.util.FileSize;
+import io.kagami.broker.config.BrokerConfig;
+import io.kagami.broker.config.BrokerConfigReader;
 import io.kagami.log.disk.Disk;
 import io.kagami.mirror.move.EmbeddedNode;
 import io.kagami.mirror.move.Move;

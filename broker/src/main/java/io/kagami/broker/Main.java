@@ -1,5 +1,8 @@
 package io.kagami.broker;
 
+import io.kagami.broker.config.BrokerConfig;
+import io.kagami.broker.config.BrokerConfigReader;
+import io.kagami.broker.config.ConfigFault;
 import io.kagami.broker.config.ConfigOverride;
 import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.config.image.ImageConfig;

@@ -3,6 +3,8 @@ package io.kagami.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kagami.broker.config.BrokerConfig;
+import io.kagami.broker.config.BrokerConfigReader;
 import io.kagami.broker.metadata.core.BucketState;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;

@@ -2,6 +2,7 @@ package io.kagami.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.broker.config.BrokerConfigReader;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.records.RecordBatches;
@@ -141,13 +142,15 @@ class ChangedSettingsTest {
         create("t");
         produce("t", 1);
         change("1", "log.retention.ms", "60000");
-        Awaitility.await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> assertThat(startOffset("t"))
-                .isEqualTo(1));
+        Awaitility.await()
+                .atMost(Duration.ofSeconds(60))
+                .untilAsserted(() -> assertThat(startOffset("t")).isEqualTo(1));
         restart();
         create("later");
         produce("later", 1);
-        Awaitility.await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> assertThat(startOffset("later"))
-                .isEqualTo(1));
+        Awaitility.await()
+                .atMost(Duration.ofSeconds(60))
+                .untilAsserted(() -> assertThat(startOffset("later")).isEqualTo(1));
     }
 
     @Test

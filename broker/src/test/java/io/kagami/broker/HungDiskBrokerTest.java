@@ -3,6 +3,7 @@ package io.kagami.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.kagami.broker.config.BrokerConfigReader;
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.DiskFile;
 import java.io.IOException;

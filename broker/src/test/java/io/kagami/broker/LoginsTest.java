@@ -3,6 +3,7 @@ package io.kagami.broker;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.broker.config.BrokerConfigReader;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclMessages;
 import io.kagami.protocol.acl.AclResource;

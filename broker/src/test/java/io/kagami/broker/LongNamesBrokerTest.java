@@ -2,6 +2,7 @@ package io.kagami.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.broker.config.BrokerConfigReader;
 import io.kagami.broker.network.api.Repeats;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.RecordBatches;

@@ -2,6 +2,7 @@ package io.kagami.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.broker.config.BrokerConfigReader;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.PrivateApi;

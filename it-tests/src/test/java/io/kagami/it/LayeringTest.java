@@ -49,7 +49,7 @@ class LayeringTest {
 
     private static final String ENGINE = "io.kagami.mirror";
 
-    /** The engine's packages from top to bottom, each with its subpackages. The empty name is the root. Imports only go down, or to a core. */
+    /** The engine's packages from top to bottom, each with its subpackages. The empty name is the root. Imports only go down. */
     private static final List<String> ENGINE_LAYERS = List.of(
             "move",
             "runtime",
@@ -82,8 +82,8 @@ class LayeringTest {
     /** What runs on the leader of each partition. */
     private static final String LEADER_PARTS = ENGINE + "[.](.*[.]leader|copy[.](align|fetch))";
 
-    /** Released signatures name these classes, so they cannot move to the package that would end their cycle. */
-    private static final Set<String> PINNED_BY_RELEASE = Set.of(
+    /** Value types of a module's root that contain those of a subpackage. */
+    private static final Set<String> IN_CYCLES = Set.of(
             "io.kagami.log.DamagedRange",
             "io.kagami.log.Removals",
             "io.kagami.protocol.ForwardedTopic",
@@ -108,13 +108,8 @@ class LayeringTest {
             "network",
             "config",
             "core",
-            "api",
             "metadata",
             "node");
-
-    /** The released config, its loader and its exception lie in the broker's root, but belong to the layer "config". */
-    private static final Set<String> RELEASED_CONFIG =
-            Set.of(BROKER + ".BrokerConfig", BROKER + ".BrokerConfigReader", BROKER + ".ConfigFault");
 
     private static final String RECORDS = "org.apache.kafka.common.record.internal..";
 
@@ -405,9 +400,7 @@ class LayeringTest {
         slices().assignedFrom(new SliceAssignment() {
                     @Override
                     public SliceIdentifier getIdentifierOf(JavaClass c) {
-                        return RELEASED_CONFIG.contains(outermost(c).getName())
-                                        || PINNED_BY_RELEASE.contains(
-                                                outermost(c).getName())
+                        return IN_CYCLES.contains(outermost(c).getName())
                                 ? SliceIdentifier.ignore()
                                 : SliceIdentifier.of(c.getPackageName());
                     }
@@ -420,20 +413,6 @@ class LayeringTest {
                 .should()
                 .beFreeOfCycles()
                 .check(MAIN);
-    }
-
-    /** Two factories and the address records are exempt, because released signatures name them. */
-    @Test
-    void theConfigPackageDoesNotDependOnTheBrokerConfig() {
-        assertThat(MAIN.stream()
-                        .filter(c -> inside(c, "io.kagami.broker.config"))
-                        .flatMap(c -> c.getDirectDependenciesFromSelf().stream())
-                        .filter(use -> use.getTargetClass().getPackageName().equals("io.kagami.broker"))
-                        .filter(use -> !Set.of("ConfigFault", "HostPort", "Listener")
-                                .contains(use.getTargetClass().getSimpleName()))
-                        .map(use -> use.getOriginClass().getSimpleName() + " -> "
-                                + use.getTargetClass().getSimpleName()))
-                .containsExactlyInAnyOrder("SecurityConfig -> BrokerConfig", "MirrorSecurityConfig -> BrokerConfig");
     }
 
     @Test
@@ -464,13 +443,11 @@ class LayeringTest {
     }
 
     private static String brokerLayer(JavaClass c) {
-        return RELEASED_CONFIG.contains(outermost(c.getBaseComponentType()).getFullName())
-                ? "config"
-                : (c.getPackageName() + ".").substring(BROKER.length() + 1).split("\\.", -1)[0];
+        return (c.getPackageName() + ".").substring(BROKER.length() + 1).split("\\.", -1)[0];
     }
 
     @Test
-    void enginePackagesImportOnlyDownwardsOrCores() {
+    void enginePackagesImportOnlyDownwards() {
         List<JavaClass> engine = MAIN.stream().filter(c -> inside(c, ENGINE)).toList();
         assertThat(engine.stream().map(c -> engineLayer(c.getPackageName()))).hasSameElementsAs(ENGINE_LAYERS);
         assertThat(engine.stream()
@@ -479,14 +456,13 @@ class LayeringTest {
                         .filter(LayeringTest::isUpwards)
                         .map(Dependency::getDescription))
                 .as(
-                        "A package imports only cores and those below it in mirror-engine/README.md. Move the type down, or into a core")
+                        "A package imports only those below it in mirror-engine/README.md. Move the type down, or into the shared core")
                 .isEmpty();
     }
 
     private static boolean isUpwards(Dependency use) {
-        return !isCore(use.getTargetClass())
-                && ENGINE_LAYERS.indexOf(engineLayer(use.getTargetClass().getPackageName()))
-                        < ENGINE_LAYERS.indexOf(engineLayer(use.getOriginClass().getPackageName()));
+        return ENGINE_LAYERS.indexOf(engineLayer(use.getTargetClass().getPackageName()))
+                < ENGINE_LAYERS.indexOf(engineLayer(use.getOriginClass().getPackageName()));
     }
 
     private static boolean isCore(JavaClass c) {

@@ -2,7 +2,6 @@ package io.kagami.mirror;
 
 import io.kagami.mirror.core.Flag;
 import io.kagami.mirror.core.KnownCommon;
-import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.protocol.MirrorMessages.ListKeptRecordsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;

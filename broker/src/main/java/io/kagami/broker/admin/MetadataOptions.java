@@ -1,6 +1,6 @@
 package io.kagami.broker.admin;
 
-import io.kagami.broker.api.BrokerSetting;
+import io.kagami.broker.config.BrokerSetting;
 import io.kagami.broker.config.ConfigContext;
 import io.kagami.broker.config.DynamicConfigValidator;
 import io.kagami.broker.config.TopicConfigs;

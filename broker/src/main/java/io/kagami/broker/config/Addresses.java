@@ -1,7 +1,7 @@
 package io.kagami.broker.config;
 
-import io.kagami.broker.BrokerConfig.HostPort;
-import io.kagami.broker.BrokerConfig.Listener;
+import io.kagami.broker.config.BrokerConfig.HostPort;
+import io.kagami.broker.config.BrokerConfig.Listener;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;

@@ -1,6 +1,5 @@
 package io.kagami.broker.config;
 
-import io.kagami.broker.api.BrokerSetting;
 import io.kagami.broker.config.ConfigEdits.Changes;
 import io.kagami.broker.config.ConfigEdits.Keys;
 import io.kagami.broker.metadata.Cluster;

@@ -6,7 +6,6 @@ import static io.kagami.broker.config.ValueRule.doubles;
 import static io.kagami.broker.config.ValueRule.ints;
 import static io.kagami.broker.config.ValueRule.longs;
 
-import io.kagami.broker.api.BrokerSetting;
 import io.kagami.broker.core.group.GroupKey;
 import io.kagami.broker.core.group.GroupSettings;
 import io.kagami.protocol.MirrorMessages.ScrubRequest;

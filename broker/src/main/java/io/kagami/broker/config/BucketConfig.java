@@ -1,6 +1,5 @@
 package io.kagami.broker.config;
 
-import io.kagami.broker.ConfigFault;
 import io.kagami.broker.metadata.core.ClusterImage;
 import java.net.URI;
 import java.net.URISyntaxException;

@@ -1,6 +1,5 @@
 package io.kagami.broker.config;
 
-import io.kagami.broker.BrokerConfig;
 import io.kagami.raft.RaftConfig;
 import java.util.List;
 import java.util.Map;

@@ -1,8 +1,7 @@
 package io.kagami.broker.config;
 
-import io.kagami.broker.BrokerConfig.HostPort;
-import io.kagami.broker.BrokerConfig.Listener;
-import io.kagami.broker.ConfigFault;
+import io.kagami.broker.config.BrokerConfig.HostPort;
+import io.kagami.broker.config.BrokerConfig.Listener;
 import io.kagami.broker.metadata.core.ReplicationPolicy;
 import io.kagami.raft.RaftConfig;
 import java.net.InetAddress;

@@ -1,6 +1,5 @@
 package io.kagami.broker.config;
 
-import io.kagami.broker.api.BrokerSetting;
 import java.util.Map;
 
 /** The static broker configuration that describing and altering configs depends on. */

@@ -1,6 +1,5 @@
 package io.kagami.broker.config;
 
-import io.kagami.broker.ConfigFault;
 import io.kagami.broker.metadata.ClusterReader;
 import java.util.List;
 import java.util.Optional;

@@ -1,6 +1,5 @@
 package io.kagami.broker.config;
 
-import io.kagami.broker.api.BrokerSetting;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

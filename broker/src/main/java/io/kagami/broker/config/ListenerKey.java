@@ -1,6 +1,5 @@
 package io.kagami.broker.config;
 
-import io.kagami.broker.api.BrokerSetting;
 import io.kagami.protocol.security.LoginPlugins;
 import io.kagami.protocol.security.SecurityKeys;
 import java.util.List;

@@ -1,7 +1,5 @@
 package io.kagami.broker.config;
 
-import io.kagami.broker.api.BrokerSetting;
-
 /**
  * The optional series of {@code /metrics}.
  *

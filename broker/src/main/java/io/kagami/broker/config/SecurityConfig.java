@@ -1,6 +1,5 @@
 package io.kagami.broker.config;
 
-import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.core.security.Authorizer;
 import io.kagami.protocol.config.ConfigText;
 import io.kagami.protocol.platform.Platform;

@@ -1,6 +1,5 @@
 package io.kagami.broker.config;
 
-import io.kagami.broker.ConfigFault;
 import io.kagami.protocol.config.ConfigText;
 import io.kagami.protocol.config.InvalidConfig;
 import io.kagami.protocol.config.PropertiesFile;

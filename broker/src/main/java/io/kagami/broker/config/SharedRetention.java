@@ -1,7 +1,7 @@
 package io.kagami.broker.config;
 
 import io.kagami.broker.metadata.core.ClusterImage;
-import io.kagami.mirror.sync.configs.core.ConfigRules;
+import io.kagami.mirror.core.configs.ConfigRules;
 import java.util.Map;
 import java.util.Optional;
 

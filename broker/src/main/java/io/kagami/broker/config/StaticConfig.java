@@ -1,7 +1,6 @@
 package io.kagami.broker.config;
 
-import io.kagami.broker.BrokerConfig.Listener;
-import io.kagami.broker.api.BrokerSetting;
+import io.kagami.broker.config.BrokerConfig.Listener;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

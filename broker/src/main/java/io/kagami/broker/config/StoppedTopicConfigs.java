@@ -2,9 +2,9 @@ package io.kagami.broker.config;
 
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.TopicImage;
-import io.kagami.mirror.sync.configs.core.DestinationConfigs;
-import io.kagami.mirror.sync.configs.core.HeldRecords;
-import io.kagami.mirror.sync.configs.core.RetentionRules;
+import io.kagami.mirror.core.configs.DestinationConfigs;
+import io.kagami.mirror.core.configs.HeldRecords;
+import io.kagami.mirror.core.configs.RetentionRules;
 import io.kagami.mirror.sync.configs.core.SourcePolicy;
 import io.kagami.protocol.status.Notice;
 import java.util.HashMap;

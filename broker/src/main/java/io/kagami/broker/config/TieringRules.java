@@ -1,9 +1,8 @@
 package io.kagami.broker.config;
 
-import io.kagami.broker.api.BrokerSetting;
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.core.OwnTopics;
-import io.kagami.mirror.sync.configs.core.Offloading;
+import io.kagami.mirror.core.configs.Offloading;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;

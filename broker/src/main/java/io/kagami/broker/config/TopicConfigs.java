@@ -2,9 +2,9 @@ package io.kagami.broker.config;
 
 import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.log.LogOptions;
-import io.kagami.mirror.sync.configs.core.ConfigRules;
-import io.kagami.mirror.sync.configs.core.Offloading;
-import io.kagami.mirror.sync.configs.core.RetentionRules;
+import io.kagami.mirror.core.configs.ConfigRules;
+import io.kagami.mirror.core.configs.Offloading;
+import io.kagami.mirror.core.configs.RetentionRules;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashSet;

@@ -11,9 +11,9 @@ import static io.kagami.broker.config.ValueRule.oneOf;
 import static io.kagami.broker.config.ValueRule.throttledReplicas;
 
 import io.kagami.broker.metadata.core.OwnTopics;
-import io.kagami.mirror.copy.start.core.StartOffsets;
-import io.kagami.mirror.sync.configs.core.ConfigRules;
-import io.kagami.mirror.sync.configs.core.RetentionRules;
+import io.kagami.mirror.core.configs.ConfigRules;
+import io.kagami.mirror.core.configs.RetentionRules;
+import io.kagami.mirror.core.copy.StartOffsets;
 import org.apache.kafka.common.config.ConfigDef;
 
 /** The definition of each topic config: name, broker-level synonym, default, valid values and description. */

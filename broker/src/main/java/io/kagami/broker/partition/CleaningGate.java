@@ -4,7 +4,7 @@ import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.log.LogOptions;
 import io.kagami.mirror.MirrorSpec;
-import io.kagami.mirror.cut.core.CutHold;
+import io.kagami.mirror.core.cut.CutHold;
 import io.kagami.protocol.platform.Platform;
 import java.util.List;
 import java.util.Map;

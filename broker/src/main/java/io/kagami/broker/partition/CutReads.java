@@ -1,6 +1,6 @@
 package io.kagami.broker.partition;
 
-import io.kagami.mirror.cut.core.CutHold;
+import io.kagami.mirror.core.cut.CutHold;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

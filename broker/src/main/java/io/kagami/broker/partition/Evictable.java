@@ -4,7 +4,7 @@ import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.log.LogOptions;
 import io.kagami.log.core.Removal;
 import io.kagami.log.disk.DiskSpace;
-import io.kagami.mirror.cut.core.CutHold;
+import io.kagami.mirror.core.cut.CutHold;
 import java.util.function.LongSupplier;
 
 /** An online replica of an offloading topic. Any thread; no method waits for the disk or the partition's loop. */

@@ -7,7 +7,7 @@ import io.kagami.log.PartitionLog;
 import io.kagami.log.StorageFault;
 import io.kagami.log.core.Removal.Reason;
 import io.kagami.mirror.core.Phase;
-import io.kagami.mirror.cut.core.CutHold;
+import io.kagami.mirror.core.cut.CutHold;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

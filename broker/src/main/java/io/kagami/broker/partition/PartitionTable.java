@@ -24,7 +24,7 @@ import io.kagami.log.PartitionLog;
 import io.kagami.log.RemoteLog;
 import io.kagami.log.SalvageFile;
 import io.kagami.log.StorageFault;
-import io.kagami.mirror.cut.core.CutHold;
+import io.kagami.mirror.core.cut.CutHold;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.StatusCode;

@@ -25,7 +25,7 @@ import io.kagami.log.core.Removal.Reason;
 import io.kagami.log.core.Removal.Scope;
 import io.kagami.log.core.Removal.Shape;
 import io.kagami.log.repair.Donor;
-import io.kagami.mirror.sync.configs.core.HeldRecords;
+import io.kagami.mirror.core.configs.HeldRecords;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -1,8 +1,8 @@
 package io.kagami.broker.server;
 
-import io.kagami.broker.BrokerConfig;
-import io.kagami.broker.BrokerConfig.Listener;
 import io.kagami.broker.config.Addresses;
+import io.kagami.broker.config.BrokerConfig;
+import io.kagami.broker.config.BrokerConfig.Listener;
 import io.kagami.broker.metadata.core.Registration;
 import io.kagami.broker.network.api.HostPort;
 import java.io.IOException;

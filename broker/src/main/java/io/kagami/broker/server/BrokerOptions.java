@@ -1,6 +1,6 @@
 package io.kagami.broker.server;
 
-import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.config.BrokerConfig;
 import io.kagami.broker.config.BrokerKey;
 import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.group.OffsetsTopic;

@@ -1,7 +1,7 @@
 package io.kagami.broker.server;
 
-import io.kagami.broker.ConfigFault;
 import io.kagami.broker.config.ClusterConfig;
+import io.kagami.broker.config.ConfigFault;
 import io.kagami.broker.metadata.QuorumLink;
 import io.kagami.broker.metadata.core.Registration;
 import io.kagami.broker.network.peer.ClusterNetwork;

@@ -1,9 +1,9 @@
 package io.kagami.broker.server;
 
-import io.kagami.broker.BrokerConfig;
-import io.kagami.broker.BrokerConfigReader;
-import io.kagami.broker.ConfigFault;
+import io.kagami.broker.config.BrokerConfig;
+import io.kagami.broker.config.BrokerConfigReader;
 import io.kagami.broker.config.BrokerKey;
+import io.kagami.broker.config.ConfigFault;
 import io.kagami.broker.config.DynamicConfigValidator;
 import io.kagami.broker.config.KafkaDynamicConfigs;
 import io.kagami.broker.config.SharedRetention;

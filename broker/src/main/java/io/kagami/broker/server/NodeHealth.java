@@ -1,7 +1,7 @@
 package io.kagami.broker.server;
 
-import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.bucket.round.BackupStatus;
+import io.kagami.broker.config.BrokerConfig;
 import io.kagami.broker.metadata.QuorumHealth;
 import io.kagami.broker.metadata.RaftCluster;
 import io.kagami.broker.mirror.ledger.KnownDamage;

@@ -1,7 +1,5 @@
 package io.kagami.broker.server;
 
-import io.kagami.broker.BrokerConfig;
-import io.kagami.broker.ConfigFault;
 import io.kagami.broker.admin.DeleteRecordsHandler;
 import io.kagami.broker.admin.LogDirsHandler;
 import io.kagami.broker.admin.MetadataApis;
@@ -13,8 +11,10 @@ import io.kagami.broker.bucket.Backup;
 import io.kagami.broker.bucket.collect.Upkeep;
 import io.kagami.broker.bucket.read.BucketReads;
 import io.kagami.broker.bucket.round.OnlyCopy;
+import io.kagami.broker.config.BrokerConfig;
 import io.kagami.broker.config.BrokerKey;
 import io.kagami.broker.config.BucketConfig;
+import io.kagami.broker.config.ConfigFault;
 import io.kagami.broker.config.ListenerSecurityConfig;
 import io.kagami.broker.core.group.GroupSettings;
 import io.kagami.broker.group.GroupCoordinator;

@@ -1,6 +1,6 @@
 package io.kagami.broker.server;
 
-import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.config.BrokerConfig;
 import io.kagami.broker.config.SharedRetention;
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.core.ClusterImage;
@@ -12,7 +12,7 @@ import io.kagami.broker.network.check.NodeFinding;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.config.MirrorConfig;
-import io.kagami.mirror.sync.configs.core.SubstituteConfigs;
+import io.kagami.mirror.core.configs.SubstituteConfigs;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.platform.Tasks;

@@ -1,8 +1,8 @@
 package io.kagami.broker.tools;
 
-import io.kagami.broker.BrokerConfig;
-import io.kagami.broker.ConfigFault;
 import io.kagami.broker.Main;
+import io.kagami.broker.config.BrokerConfig;
+import io.kagami.broker.config.ConfigFault;
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.ClusterReader;
 import io.kagami.broker.metadata.RaftCluster;

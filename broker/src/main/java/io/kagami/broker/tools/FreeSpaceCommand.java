@@ -2,7 +2,7 @@ package io.kagami.broker.tools;
 
 import static io.kagami.log.disk.DiskSpace.mebibytes;
 
-import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.config.BrokerConfig;
 import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.tools.command.CommandSyntax;
 import io.kagami.broker.tools.command.StorageTool;

@@ -1,6 +1,6 @@
 package io.kagami.broker.tools;
 
-import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.config.BrokerConfig;
 import io.kagami.broker.metadata.ClusterReader;
 import io.kagami.broker.storage.disk.ReserveFile;
 import io.kagami.broker.tools.adopt.Adoption;

@@ -2,7 +2,7 @@ package io.kagami.broker.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.api.BrokerSetting;
+import io.kagami.broker.config.BrokerSetting;
 import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.group.OffsetsTopic;
 import io.kagami.broker.metadata.Placement;

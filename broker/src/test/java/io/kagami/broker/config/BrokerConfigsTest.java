@@ -2,9 +2,6 @@ package io.kagami.broker.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.BrokerConfig;
-import io.kagami.broker.BrokerConfigReader;
-import io.kagami.broker.api.BrokerSetting;
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.core.ClusterState;
 import io.kagami.broker.metadata.core.ConfigRecord;

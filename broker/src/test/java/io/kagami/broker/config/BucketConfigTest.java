@@ -3,9 +3,6 @@ package io.kagami.broker.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kagami.broker.BrokerConfig;
-import io.kagami.broker.BrokerConfigReader;
-import io.kagami.broker.ConfigFault;
 import io.kagami.log.LogOptions.Tiering;
 import java.util.Map;
 import java.util.stream.Stream;

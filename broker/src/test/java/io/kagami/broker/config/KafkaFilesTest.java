@@ -4,11 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.broker.Broker;
-import io.kagami.broker.BrokerConfig;
-import io.kagami.broker.BrokerConfig.HostPort;
-import io.kagami.broker.BrokerConfigReader;
-import io.kagami.broker.ConfigFault;
 import io.kagami.broker.TestPorts;
+import io.kagami.broker.config.BrokerConfig.HostPort;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

@@ -4,9 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.broker.Broker;
-import io.kagami.broker.BrokerConfig;
-import io.kagami.broker.BrokerConfigReader;
-import io.kagami.broker.ConfigFault;
 import io.kagami.protocol.config.PropertiesFile;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -10,7 +10,7 @@ import io.kagami.broker.metadata.core.MirrorRecord.MirrorCreated;
 import io.kagami.broker.metadata.core.Registration;
 import io.kagami.broker.metadata.core.ReplicationChange.BrokerRegistered;
 import io.kagami.mirror.core.Desired;
-import io.kagami.mirror.cut.core.CutHold;
+import io.kagami.mirror.core.cut.CutHold;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;

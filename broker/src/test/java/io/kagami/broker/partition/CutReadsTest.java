@@ -2,7 +2,7 @@ package io.kagami.broker.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.mirror.cut.core.CutHold;
+import io.kagami.mirror.core.cut.CutHold;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

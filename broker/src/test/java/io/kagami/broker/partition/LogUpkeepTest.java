@@ -8,7 +8,7 @@ import io.kagami.broker.metadata.core.ClusterState;
 import io.kagami.broker.metadata.core.TopicRecord;
 import io.kagami.log.LogOptions;
 import io.kagami.log.StorageFault;
-import io.kagami.mirror.cut.core.CutHold;
+import io.kagami.mirror.core.cut.CutHold;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

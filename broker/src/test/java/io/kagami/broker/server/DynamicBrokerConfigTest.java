@@ -2,7 +2,7 @@ package io.kagami.broker.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.BrokerConfigReader;
+import io.kagami.broker.config.BrokerConfigReader;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.ClusterState;
 import io.kagami.broker.metadata.core.ConfigRecord.BrokerConfigChanged;

@@ -3,8 +3,8 @@ package io.kagami.broker.tools;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kagami.broker.BrokerConfig;
-import io.kagami.broker.BrokerConfigReader;
+import io.kagami.broker.config.BrokerConfig;
+import io.kagami.broker.config.BrokerConfigReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

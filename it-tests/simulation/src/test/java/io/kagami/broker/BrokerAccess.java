@@ -1,5 +1,6 @@
 package io.kagami.broker;
 
+import io.kagami.broker.config.BrokerConfig;
 import io.kagami.broker.metadata.RaftCluster;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.PartitionImage;

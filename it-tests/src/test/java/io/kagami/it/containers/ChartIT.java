@@ -2,7 +2,7 @@ package io.kagami.it.containers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.config.BrokerConfig;
 import io.kagami.it.containers.Chart.Json;
 import io.kagami.it.support.Checkout;
 import io.kagami.it.support.Cli;
@@ -186,8 +186,7 @@ class ChartIT {
         Chart.assumeInstalled("etcd", "kube-apiserver", "curl");
         try (ApiServer api = new ApiServer()) {
             api.start();
-            api.create(
-                    """
+            api.create("""
                     apiVersion: v1
                     kind: Namespace
                     metadata: {name: kafka, labels: {pod-security.kubernetes.io/enforce: restricted}}
@@ -254,8 +253,7 @@ class ChartIT {
     /** Stands in for the Prometheus Operator's definition, and has no schema. */
     private static void defineResource(ApiServer api, String kind) throws IOException {
         String plural = kind.toLowerCase(Locale.ROOT) + "s";
-        api.create(
-                """
+        api.create("""
                 apiVersion: apiextensions.k8s.io/v1
                 kind: CustomResourceDefinition
                 metadata: {name: %s.monitoring.coreos.com}
@@ -265,8 +263,7 @@ class ChartIT {
                   names: {kind: %s, plural: %s}
                   versions:
                     - {name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}
-                """
-                        .formatted(plural, kind, plural));
+                """.formatted(plural, kind, plural));
         Eventually.succeeds(KagamiCluster.SOON, () -> api.run("kubectl", "get", plural));
     }
 

@@ -2,7 +2,7 @@ package io.kagami.it.containers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.config.BrokerConfig;
 import io.kagami.it.support.Checkout;
 import io.kagami.protocol.BuildInfo;
 import java.nio.file.Files;

@@ -3,7 +3,7 @@ package io.kagami.it.mirror;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.Broker;
-import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.config.BrokerConfig;
 import io.kagami.it.support.Eventually;
 import io.kagami.it.support.Fill;
 import io.kagami.it.support.FullTier;
@@ -112,8 +112,10 @@ class ClockIT {
                 }
             }
             if (offHours > 0) { // set ahead, it deletes nothing for a while
-                Eventually.succeeds(SOON, () -> assertThat(Reading.all(bootstrap, "brief", "read_committed"))
-                        .containsExactly("0 from 1 to 1"));
+                Eventually.succeeds(
+                        SOON,
+                        () -> assertThat(Reading.all(bootstrap, "brief", "read_committed"))
+                                .containsExactly("0 from 1 to 1"));
             }
             assertThat(Reading.all(bootstrap, "kept", "read_committed")).hasSize(1 + 1);
             assertThat(Reading.all(bootstrap, "stamped", "read_committed")).hasSize(1 + 1);

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.kagami.broker.BrokerConfig;
-import io.kagami.broker.BrokerConfigReader;
+import io.kagami.broker.config.BrokerConfig;
+import io.kagami.broker.config.BrokerConfigReader;
 import io.kagami.broker.network.check.NodeFinding;
 import io.kagami.broker.security.certificate.ListenerCertificates;
 import io.kagami.broker.security.certificate.MirrorCertificates;

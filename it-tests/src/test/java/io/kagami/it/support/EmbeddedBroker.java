@@ -3,7 +3,7 @@ package io.kagami.it.support;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.Broker;
-import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.config.BrokerConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

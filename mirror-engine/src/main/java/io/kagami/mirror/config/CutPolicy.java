@@ -1,6 +1,6 @@
 package io.kagami.mirror.config;
 
-import io.kagami.mirror.failover.core.FailoverChoice.Mode;
+import io.kagami.mirror.core.failover.FailoverChoice.Mode;
 import java.util.Map;
 import java.util.Objects;
 

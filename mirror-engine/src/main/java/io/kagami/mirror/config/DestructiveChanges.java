@@ -1,6 +1,6 @@
 package io.kagami.mirror.config;
 
-import io.kagami.mirror.sync.configs.core.RetentionRules;
+import io.kagami.mirror.core.configs.RetentionRules;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,13 +1,13 @@
 package io.kagami.mirror.config;
 
-import io.kagami.mirror.copy.fetch.core.FetchPlan;
-import io.kagami.mirror.copy.start.core.StartPosition;
 import io.kagami.mirror.core.ByteRate;
 import io.kagami.mirror.core.PrincipalMap;
 import io.kagami.mirror.core.StartedTopics;
 import io.kagami.mirror.core.TopicPrefix;
 import io.kagami.mirror.core.TopicSelector;
-import io.kagami.mirror.failover.core.FailoverChoice;
+import io.kagami.mirror.core.copy.FetchPlan;
+import io.kagami.mirror.core.copy.StartPosition;
+import io.kagami.mirror.core.failover.FailoverChoice;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.security.SecurityKeys;

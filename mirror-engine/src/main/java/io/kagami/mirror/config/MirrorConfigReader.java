@@ -1,15 +1,15 @@
 package io.kagami.mirror.config;
 
-import io.kagami.mirror.copy.fetch.core.FetchPlan;
-import io.kagami.mirror.copy.start.core.StartPosition;
 import io.kagami.mirror.core.ByteRate;
 import io.kagami.mirror.core.PrincipalMap;
 import io.kagami.mirror.core.StartedTopics;
 import io.kagami.mirror.core.TopicPrefix;
 import io.kagami.mirror.core.TopicSelector;
-import io.kagami.mirror.failover.core.FailoverChoice;
-import io.kagami.mirror.failover.core.OffsetGap;
-import io.kagami.mirror.sync.configs.core.ConfigRules;
+import io.kagami.mirror.core.configs.ConfigRules;
+import io.kagami.mirror.core.copy.FetchPlan;
+import io.kagami.mirror.core.copy.StartPosition;
+import io.kagami.mirror.core.failover.FailoverChoice;
+import io.kagami.mirror.core.failover.OffsetGap;
 import io.kagami.protocol.PatternList;
 import io.kagami.protocol.client.HostPort;
 import io.kagami.protocol.config.KeyReview;

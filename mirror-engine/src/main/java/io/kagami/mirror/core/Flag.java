@@ -15,7 +15,8 @@ public sealed interface Flag permits Permit, Mark {
     String storedName();
 
     static List<Flag> all() {
-        return Stream.<Flag>concat(Stream.of(Permit.values()), Stream.of(Mark.values())).toList();
+        return Stream.<Flag>concat(Stream.of(Permit.values()), Stream.of(Mark.values()))
+                .toList();
     }
 
     static Flag named(String name) {
@@ -30,6 +31,7 @@ public sealed interface Flag permits Permit, Mark {
         return all().stream()
                 .filter(flag -> spelling.apply(flag).equals(text))
                 .findAny()
-                .orElseThrow(() -> new IllegalArgumentException("\"" + text + "\" is not an option of mirror commands"));
+                .orElseThrow(
+                        () -> new IllegalArgumentException("\"" + text + "\" is not an option of mirror commands"));
     }
 }

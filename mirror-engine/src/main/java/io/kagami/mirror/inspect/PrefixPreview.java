@@ -2,10 +2,10 @@ package io.kagami.mirror.inspect;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.acls.DestinationAcls;
+import io.kagami.mirror.core.acls.SourceLogins;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalAcls;
-import io.kagami.mirror.sync.acls.core.DestinationAcls;
-import io.kagami.mirror.sync.acls.core.SourceLogins;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.Printable;

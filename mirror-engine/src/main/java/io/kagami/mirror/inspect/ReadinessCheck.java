@@ -11,7 +11,7 @@ import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.TopicSelector;
-import io.kagami.mirror.failover.core.FailoverChoice;
+import io.kagami.mirror.core.failover.FailoverChoice;
 import io.kagami.mirror.failover.stop.Assessor;
 import io.kagami.mirror.failover.stop.Defects;
 import io.kagami.mirror.failover.stop.FailoverOptions;

@@ -1,10 +1,9 @@
 package io.kagami.mirror.kept;
 
-import io.kagami.mirror.core.Mark;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.kept.core.Inventory;
 import io.kagami.mirror.kept.core.Item;
 import io.kagami.mirror.kept.core.ListedId;

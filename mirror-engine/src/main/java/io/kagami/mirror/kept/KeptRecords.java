@@ -1,11 +1,10 @@
 package io.kagami.mirror.kept;
 
-import io.kagami.mirror.core.Flag;
-import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Flag;
+import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.core.OperationRequest;
-import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.kept.core.Amount;

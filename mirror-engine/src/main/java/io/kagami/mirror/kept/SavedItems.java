@@ -3,8 +3,8 @@ package io.kagami.mirror.kept;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.copy.FileRules;
 import io.kagami.mirror.kept.core.Amount;
-import io.kagami.mirror.kept.core.FileRules;
 import io.kagami.mirror.kept.core.Item;
 import io.kagami.mirror.ports.KeptRange;
 import io.kagami.mirror.ports.LocalCluster;

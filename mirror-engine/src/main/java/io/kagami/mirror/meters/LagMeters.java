@@ -1,6 +1,6 @@
 package io.kagami.mirror.meters;
 
-import io.kagami.mirror.copy.lag.core.Stall;
+import io.kagami.mirror.core.copy.Stall;
 import io.kagami.mirror.loop.MirrorExecutor;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
@@ -107,9 +107,10 @@ public final class LagMeters {
                 topicMeters.containsKey(topic) || topicMeters.size() < MirrorMeters.TOPIC_TAGS_MAX ? topic : OTHER;
         topicMeters.computeIfAbsent(
                 label,
-                name -> gauge("topic.lag", tags.and("topic", name), () -> snapshot.topics()
-                        .getOrDefault(name, Lag.NONE)
-                        .gauge()));
+                name -> gauge(
+                        "topic.lag",
+                        tags.and("topic", name),
+                        () -> snapshot.topics().getOrDefault(name, Lag.NONE).gauge()));
         return label;
     }
 

@@ -3,7 +3,7 @@ package io.kagami.mirror.operation;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.StoredOperation;
-import io.kagami.mirror.failover.core.Drain;
+import io.kagami.mirror.core.failover.Drain;
 import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;

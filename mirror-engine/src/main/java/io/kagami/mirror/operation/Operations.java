@@ -5,7 +5,7 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.StoredOperation;
 import io.kagami.mirror.core.TopicRequest;
-import io.kagami.mirror.failover.core.FailoverChoice;
+import io.kagami.mirror.core.failover.FailoverChoice;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.TopicResult;

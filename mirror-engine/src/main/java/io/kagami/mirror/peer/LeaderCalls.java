@@ -1,16 +1,15 @@
 package io.kagami.mirror.peer;
 
-import io.kagami.mirror.core.Flag;
 import io.kagami.log.core.Removal.Extent;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Flag;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.LogMatch;
 import io.kagami.mirror.core.PartitionName;
-import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.cut.core.CutHold;
-import io.kagami.mirror.cut.core.CutPlan;
-import io.kagami.mirror.cut.core.LogScan;
-import io.kagami.mirror.cut.core.PartitionCut;
+import io.kagami.mirror.core.cut.CutHold;
+import io.kagami.mirror.core.cut.CutPlan;
+import io.kagami.mirror.core.cut.LogScan;
+import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.ports.KeptRange;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;

@@ -2,15 +2,15 @@ package io.kagami.mirror.peer;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.cut.core.PartitionCut;
-import io.kagami.mirror.failover.core.OffsetGap;
+import io.kagami.mirror.core.cut.PartitionCut;
+import io.kagami.mirror.core.failover.LogRewrite;
+import io.kagami.mirror.core.failover.OffsetGap;
 import io.kagami.mirror.loop.Batcher;
 import io.kagami.mirror.loop.Pending;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.status.FinalLog;
 import io.kagami.mirror.status.PartitionStatus;
-import io.kagami.mirror.undo.core.LogRewrite;
 import io.kagami.protocol.status.Notice;
 import java.util.HashSet;
 import java.util.List;
@@ -62,8 +62,10 @@ public final class LeaderEvents {
         onMirroring.run();
         if (!announcing) {
             announcing = true;
-            mirror.executor().after(ANNOUNCE_MS, () -> hint(CoordinatorCalls::mirroringStarted)
-                    .thenRun(() -> announcing = false));
+            mirror.executor()
+                    .after(
+                            ANNOUNCE_MS,
+                            () -> hint(CoordinatorCalls::mirroringStarted).thenRun(() -> announcing = false));
         }
     }
 
@@ -79,10 +81,13 @@ public final class LeaderEvents {
 
     /** A lost hint only delays what the coordinator also does periodically. */
     private CompletableFuture<Void> hint(Function<CoordinatorCalls, CompletionStage<Void>> event) {
-        return Stages.accept(call(event), done -> {}, failure -> LOG.atDebug()
-                .addKeyValue("mirror", mirror.name())
-                .addKeyValue("reason", Texts.reason(failure))
-                .log("An event did not reach the coordinator"));
+        return Stages.accept(
+                call(event),
+                done -> {},
+                failure -> LOG.atDebug()
+                        .addKeyValue("mirror", mirror.name())
+                        .addKeyValue("reason", Texts.reason(failure))
+                        .log("An event did not reach the coordinator"));
     }
 
     private <T> CompletableFuture<T> call(Function<CoordinatorCalls, CompletionStage<T>> event) {

@@ -1,17 +1,16 @@
 package io.kagami.mirror.peer;
 
-import io.kagami.mirror.core.Flag;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.log.core.Removal.Extent;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Flag;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.LogMatch;
-import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.cut.core.CutPlan;
-import io.kagami.mirror.cut.core.LogScan;
-import io.kagami.mirror.cut.core.PartitionCut;
+import io.kagami.mirror.core.cut.CutPlan;
+import io.kagami.mirror.core.cut.LogScan;
+import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Moment;
 import io.kagami.mirror.peer.LeaderCalls.Commit;

@@ -1,10 +1,10 @@
 package io.kagami.mirror.peer;
 
+import io.kagami.mirror.core.push.KeyPlacement;
+import io.kagami.mirror.core.push.KeySurvey;
+import io.kagami.mirror.core.push.PushProgress;
 import io.kagami.mirror.ports.LocalPushes.KeptPrefix;
 import io.kagami.mirror.ports.MirrorPartition;
-import io.kagami.mirror.push.core.KeyPlacement;
-import io.kagami.mirror.push.core.KeySurvey;
-import io.kagami.mirror.push.core.PushProgress;
 import io.kagami.mirror.status.PushStatus;
 import io.kagami.mirror.status.TargetLog;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsResponse;

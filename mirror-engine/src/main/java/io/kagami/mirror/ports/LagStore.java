@@ -1,7 +1,7 @@
 package io.kagami.mirror.ports;
 
-import io.kagami.mirror.copy.lag.core.LagClock;
-import io.kagami.mirror.copy.lag.core.LagSample;
+import io.kagami.mirror.core.copy.LagClock;
+import io.kagami.mirror.core.copy.LagSample;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 

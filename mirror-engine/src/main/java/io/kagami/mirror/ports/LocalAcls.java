@@ -1,7 +1,7 @@
 package io.kagami.mirror.ports;
 
-import io.kagami.mirror.sync.acls.core.AclPlan;
-import io.kagami.mirror.sync.acls.core.DestinationAcls;
+import io.kagami.mirror.core.acls.AclPlan;
+import io.kagami.mirror.core.acls.DestinationAcls;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclOwners;
 import java.util.concurrent.CompletionStage;

@@ -1,10 +1,9 @@
 package io.kagami.mirror.ports;
 
-import io.kagami.mirror.core.Flag;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Feature;
+import io.kagami.mirror.core.Flag;
 import io.kagami.mirror.core.Forwarding;
-import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.role.TopicRole;
 import io.kagami.protocol.status.Notice;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.kagami.mirror.ports;
 
-import io.kagami.mirror.cut.core.CutHold;
+import io.kagami.mirror.core.cut.CutHold;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package io.kagami.mirror.ports;
 
 import io.kagami.mirror.core.PartitionName;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
+import io.kagami.mirror.core.offsets.GroupPosition;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;

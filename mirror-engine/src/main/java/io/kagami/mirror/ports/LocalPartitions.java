@@ -3,7 +3,7 @@ package io.kagami.mirror.ports;
 import io.kagami.log.StartDigest;
 import io.kagami.log.core.ProducerEntry;
 import io.kagami.log.core.Removal;
-import io.kagami.mirror.cut.core.PartitionCut;
+import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
 import io.kagami.protocol.ledger.Receipt.AbortedTransaction;
 import io.kagami.protocol.ledger.Salvaged;

@@ -1,10 +1,10 @@
 package io.kagami.mirror.ports;
 
 import io.kagami.log.LogView;
-import io.kagami.mirror.copy.align.core.CopyBack;
-import io.kagami.mirror.push.core.Push;
-import io.kagami.mirror.push.core.PushProgress;
-import io.kagami.mirror.push.core.TargetMemory;
+import io.kagami.mirror.core.copy.CopyBack;
+import io.kagami.mirror.core.push.Push;
+import io.kagami.mirror.core.push.PushProgress;
+import io.kagami.mirror.core.push.TargetMemory;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;

@@ -1,6 +1,6 @@
 package io.kagami.mirror.ports;
 
-import io.kagami.mirror.copy.align.core.CopyBack;
+import io.kagami.mirror.core.copy.CopyBack;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;

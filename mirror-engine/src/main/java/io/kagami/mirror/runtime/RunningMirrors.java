@@ -1,6 +1,5 @@
 package io.kagami.mirror.runtime;
 
-import io.kagami.mirror.core.Flag;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.MirrorEngine;
 import io.kagami.mirror.MirrorSpec;
@@ -10,6 +9,7 @@ import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.config.Settings;
 import io.kagami.mirror.copy.fetch.FetchPipeline;
 import io.kagami.mirror.copy.fetch.FlightBudget;
+import io.kagami.mirror.core.Flag;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicRequest;

@@ -1,9 +1,9 @@
 package io.kagami.mirror.source;
 
-import io.kagami.mirror.copy.fetch.core.FetchPlan;
-import io.kagami.mirror.copy.fetch.core.FetchSession;
-import io.kagami.mirror.copy.fetch.core.FetchSession.Plan;
-import io.kagami.mirror.copy.fetch.core.FetchSession.Slot;
+import io.kagami.mirror.core.copy.FetchPlan;
+import io.kagami.mirror.core.copy.FetchSession;
+import io.kagami.mirror.core.copy.FetchSession.Plan;
+import io.kagami.mirror.core.copy.FetchSession.Slot;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.kagami.mirror.source;
 
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.configs.EffectiveConfigs;
 import io.kagami.mirror.source.EndOffsets.End;
 import io.kagami.mirror.source.SourceSizes.Sizes;
-import io.kagami.mirror.sync.configs.core.EffectiveConfigs;
 import io.kagami.protocol.client.admin.OffsetQuery;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,9 +1,9 @@
 package io.kagami.mirror.source;
 
+import io.kagami.mirror.core.offsets.ShareState;
+import io.kagami.mirror.core.offsets.ShareState.Delivery;
+import io.kagami.mirror.core.offsets.ShareState.Range;
 import io.kagami.mirror.loop.Flow;
-import io.kagami.mirror.sync.offsets.core.ShareState;
-import io.kagami.mirror.sync.offsets.core.ShareState.Delivery;
-import io.kagami.mirror.sync.offsets.core.ShareState.Range;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.Node;
 import io.kagami.protocol.client.UnsupportedApi;

@@ -1,8 +1,8 @@
 package io.kagami.mirror.source;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.copy.start.core.StartOffsets;
-import io.kagami.mirror.sync.configs.core.EffectiveConfigs;
+import io.kagami.mirror.core.configs.EffectiveConfigs;
+import io.kagami.mirror.core.copy.StartOffsets;
 import io.kagami.protocol.client.admin.AdminDriver.Job;
 import io.kagami.protocol.client.admin.ConfigCalls;
 import io.kagami.protocol.client.admin.ConfigEntry;

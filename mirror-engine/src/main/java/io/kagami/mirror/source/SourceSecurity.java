@@ -4,8 +4,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.kagami.mirror.config.MirrorConfig;
+import io.kagami.mirror.core.acls.SourceAcls;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
-import io.kagami.mirror.sync.acls.core.SourceAcls;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.acl.AclFilter;
 import io.kagami.protocol.acl.AclMessages;
@@ -67,10 +67,11 @@ public record SourceSecurity(SourceCluster source) {
 
     /** Needs DESCRIBE_CONFIGS on the cluster. The cluster ID is checked first. */
     public CompletableFuture<Quotas> quotas() {
-        return source.metadata(List.of()).thenCompose(verified -> source.listings()
-                .sendToAny(SecurityCalls.describeQuotas())
-                .thenApply(result ->
-                        new Quotas(verified.clusterId(), verified.nodes().size(), value(result))));
+        return source.metadata(List.of())
+                .thenCompose(verified -> source.listings()
+                        .sendToAny(SecurityCalls.describeQuotas())
+                        .thenApply(result -> new Quotas(
+                                verified.clusterId(), verified.nodes().size(), value(result))));
     }
 
     /** Earlier Kafka versions store a CIDR range as a host, but no client matches it. */
@@ -83,10 +84,11 @@ public record SourceSecurity(SourceCluster source) {
 
     /** Finds those of the topics that the source does not show, or has under another ID. */
     public CompletableFuture<Set<String>> vanished(List<LocalTopic> topics) {
-        return source.metadata(topics.stream().map(LocalTopic::name).toList()).thenApply(metadata -> topics.stream()
-                .filter(topic -> !isSame(topic, metadata.topics().get(topic.name())))
-                .map(LocalTopic::name)
-                .collect(Collectors.toSet()));
+        return source.metadata(topics.stream().map(LocalTopic::name).toList())
+                .thenApply(metadata -> topics.stream()
+                        .filter(topic -> !isSame(topic, metadata.topics().get(topic.name())))
+                        .map(LocalTopic::name)
+                        .collect(Collectors.toSet()));
     }
 
     private static boolean isSame(LocalTopic topic, ClusterMetadata.Topic found) {

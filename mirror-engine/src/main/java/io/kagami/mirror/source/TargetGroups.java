@@ -3,10 +3,10 @@ package io.kagami.mirror.source;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.offsets.GroupPosition;
+import io.kagami.mirror.core.offsets.ShareState;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.LocalCluster.Refused;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
-import io.kagami.mirror.sync.offsets.core.ShareState;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.client.UnsupportedApi;
 import io.kagami.protocol.client.admin.Call;

@@ -1,6 +1,6 @@
 package io.kagami.mirror.status;
 
-import io.kagami.mirror.copy.align.core.CopyBack;
+import io.kagami.mirror.core.copy.CopyBack;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.FailoverLoss;

@@ -1,10 +1,10 @@
 package io.kagami.mirror.status;
 
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.offsets.GroupPosition;
+import io.kagami.mirror.core.offsets.GroupRules;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
-import io.kagami.mirror.sync.offsets.core.GroupRules;
 
 /**
  * A group offset that is committed only if the partition is still in the action for which it was chosen. A late commit thus cannot undo the rewind that

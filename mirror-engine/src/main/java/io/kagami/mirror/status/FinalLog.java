@@ -2,8 +2,8 @@ package io.kagami.mirror.status;
 
 import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.offsets.GroupRules;
 import io.kagami.mirror.ports.MirrorPartition;
-import io.kagami.mirror.sync.offsets.core.GroupRules;
 import java.util.Optional;
 
 /**

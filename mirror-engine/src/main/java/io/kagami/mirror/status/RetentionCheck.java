@@ -1,7 +1,7 @@
 package io.kagami.mirror.status;
 
-import io.kagami.mirror.sync.configs.core.DestinationConfigs;
-import io.kagami.mirror.sync.configs.core.HeldRecords;
+import io.kagami.mirror.core.configs.DestinationConfigs;
+import io.kagami.mirror.core.configs.HeldRecords;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 

@@ -1,7 +1,7 @@
 package io.kagami.mirror.status;
 
 import io.kagami.mirror.core.LastPosition;
-import io.kagami.mirror.failover.core.StopFigures;
+import io.kagami.mirror.core.failover.StopFigures;
 import io.kagami.mirror.ports.LocalPartitions.StopMarks;
 import io.kagami.mirror.ports.MirrorPartition;
 

@@ -2,7 +2,8 @@ package io.kagami.mirror.sync;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.config.MirrorKey;
-import io.kagami.mirror.cut.core.GroupRows;
+import io.kagami.mirror.core.cut.GroupRows;
+import io.kagami.mirror.core.offsets.SyncedOffset;
 import io.kagami.mirror.meters.MirrorMeters;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -34,7 +35,6 @@ import io.kagami.mirror.sync.offsets.CommitTail;
 import io.kagami.mirror.sync.offsets.GapOffsets;
 import io.kagami.mirror.sync.offsets.GroupSync;
 import io.kagami.mirror.sync.offsets.SyncedGroups;
-import io.kagami.mirror.sync.offsets.core.SyncedOffset;
 import io.kagami.mirror.sync.quotas.QuotaSync;
 import io.kagami.mirror.sync.timer.SyncTimer;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;

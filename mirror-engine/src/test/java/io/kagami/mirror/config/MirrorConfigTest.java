@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.mirror.copy.fetch.FlightBudget;
-import io.kagami.mirror.copy.fetch.core.FetchPlan;
 import io.kagami.mirror.core.ByteRate;
+import io.kagami.mirror.core.copy.FetchPlan;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import java.util.HashMap;
 import java.util.List;
@@ -66,8 +66,9 @@ class MirrorConfigTest {
     })
     void aBadKeyOrValueIsRefusedByName(String key, String value) {
         assertThatThrownBy(() -> with(key, value))
-                .isInstanceOfSatisfying(Refused.class, refused -> assertThat(refused.errorCode())
-                        .isEqualTo(Errors.INVALID_CONFIG.code()))
+                .isInstanceOfSatisfying(
+                        Refused.class,
+                        refused -> assertThat(refused.errorCode()).isEqualTo(Errors.INVALID_CONFIG.code()))
                 .hasMessageContaining(key);
     }
 

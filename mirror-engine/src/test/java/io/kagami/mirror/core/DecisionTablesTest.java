@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.log.core.BatchWalker.Walk;
 import io.kagami.mirror.copy.fetch.core.BatchRules;
-import io.kagami.mirror.copy.fetch.core.FetchPlan;
 import io.kagami.mirror.copy.fetch.core.SourceMark;
-import io.kagami.mirror.copy.lag.core.Stall;
 import io.kagami.mirror.core.EpochFence.Action;
 import io.kagami.mirror.core.OffsetRules.EpochAnswer;
 import io.kagami.mirror.core.OffsetRules.Verdict;
+import io.kagami.mirror.core.copy.FetchPlan;
+import io.kagami.mirror.core.copy.Stall;
 import io.kagami.mirror.core.role.MetadataDiff;
 import io.kagami.mirror.core.role.MetadataDiff.Finding;
 import io.kagami.mirror.core.role.RoleFlags;

@@ -8,12 +8,12 @@ import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.MirrorFixture;
-import io.kagami.mirror.copy.align.core.CopyBack;
-import io.kagami.mirror.copy.start.core.StartOffsets;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.Origin;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.core.copy.CopyBack;
+import io.kagami.mirror.core.copy.StartOffsets;
 import io.kagami.mirror.operation.TopicSelection;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.RetainedRecords;

@@ -1,7 +1,5 @@
 package io.kagami.mirror.kept;
 
-import io.kagami.mirror.core.Flag;
-import io.kagami.mirror.core.Mark;
 import static io.kagami.mirror.MirrorFixture.MIRRORED;
 import static io.kagami.mirror.MirrorFixture.PARTITION;
 import static io.kagami.mirror.Ports.port;
@@ -10,9 +8,12 @@ import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.MirrorFixture;
+import io.kagami.mirror.core.Flag;
+import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.configs.RetentionRules;
 import io.kagami.mirror.core.role.TopicRole;
 import io.kagami.mirror.core.role.TopicRole.Refill;
 import io.kagami.mirror.core.role.TopicRole.Trigger;
@@ -29,7 +30,6 @@ import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.RemovalCount;
 import io.kagami.mirror.status.Statuses;
 import io.kagami.mirror.sync.configs.ConfigSync;
-import io.kagami.mirror.sync.configs.core.RetentionRules;
 import io.kagami.mirror.undo.coordinator.Predecessors;
 import io.kagami.mirror.undo.coordinator.TopicReplacements;
 import io.kagami.protocol.status.KeptId;

@@ -20,7 +20,7 @@ import io.kagami.broker.partition.core.OffloadRoom;
 import io.kagami.log.LogView;
 import io.kagami.log.disk.DiskSpace;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.cut.core.CutHold;
+import io.kagami.mirror.core.cut.CutHold;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.status.FindingKind;

@@ -1,7 +1,7 @@
 package io.kagami.broker.config.image;
 
-import io.kagami.broker.ConfigFault;
 import io.kagami.broker.config.BrokerKey;
+import io.kagami.broker.config.ConfigFault;
 import io.kagami.broker.config.ListenerKey;
 import io.kagami.broker.config.image.ImageVariables.Variable;
 import io.kagami.protocol.config.ConfigText;
@@ -55,10 +55,11 @@ final class BitnamiTls {
         }
         keyStore();
         trustStore();
-        variables.get("KAFKA_CERTIFICATE_PASSWORD").ifPresent(password -> Stream.of(
-                        "ssl.key.password", "ssl.keystore.password", "ssl.truststore.password")
-                .limit(pem ? 1 : 3)
-                .forEach(key -> draft.setIfAbsent(key, password.value(), password.name())));
+        variables
+                .get("KAFKA_CERTIFICATE_PASSWORD")
+                .ifPresent(password -> Stream.of("ssl.key.password", "ssl.keystore.password", "ssl.truststore.password")
+                        .limit(pem ? 1 : 3)
+                        .forEach(key -> draft.setIfAbsent(key, password.value(), password.name())));
     }
 
     private void clientAuth(String key, Variable variable) {

@@ -1,7 +1,7 @@
 package io.kagami.broker.config.image;
 
-import io.kagami.broker.ConfigFault;
 import io.kagami.broker.config.BrokerKey;
+import io.kagami.broker.config.ConfigFault;
 import io.kagami.broker.config.JaasFile;
 import io.kagami.broker.config.ListenerKey;
 import io.kagami.broker.config.ListenerSecurityConfig;
@@ -141,12 +141,14 @@ final class BitnamiUsers {
     }
 
     private void addScram(String mechanism, Users users, boolean replace) {
-        users.passwords().forEach((user, password) -> scram.computeIfAbsent(user, unused -> new HashMap<>())
-                .compute(
-                        mechanism,
-                        (unused, known) -> known != null && !replace
-                                ? known
-                                : ScramCredentials.fromPassword(mechanism, password, ScramCredentials.ITERATIONS_MIN)));
+        users.passwords()
+                .forEach((user, password) -> scram.computeIfAbsent(user, unused -> new HashMap<>())
+                        .compute(
+                                mechanism,
+                                (unused, known) -> known != null && !replace
+                                        ? known
+                                        : ScramCredentials.fromPassword(
+                                                mechanism, password, ScramCredentials.ITERATIONS_MIN)));
     }
 
     private Users clients() {

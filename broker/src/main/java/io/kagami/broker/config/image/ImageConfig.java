@@ -1,7 +1,7 @@
 package io.kagami.broker.config.image;
 
-import io.kagami.broker.ConfigFault;
 import io.kagami.broker.config.BrokerKey;
+import io.kagami.broker.config.ConfigFault;
 import io.kagami.broker.config.ConfigOverride;
 import io.kagami.broker.config.ListenerKey;
 import io.kagami.broker.config.ListenerSecurityConfig;

@@ -6,7 +6,7 @@ import static io.kagami.broker.config.BrokerKey.LISTENERS;
 import static io.kagami.broker.config.BrokerKey.METRICS_LISTENER;
 import static io.kagami.broker.config.BrokerKey.SECURITY_MAP;
 
-import io.kagami.broker.ConfigFault;
+import io.kagami.broker.config.ConfigFault;
 import io.kagami.broker.config.ConfigOverride;
 import io.kagami.broker.config.ValueRule;
 import java.util.Collections;

@@ -3,8 +3,8 @@ package io.kagami.broker.config.image;
 import static io.kagami.broker.config.BrokerKey.LOG_DIR;
 import static io.kagami.broker.config.BrokerKey.LOG_DIRS;
 
-import io.kagami.broker.ConfigFault;
 import io.kagami.broker.config.Addresses;
+import io.kagami.broker.config.ConfigFault;
 import io.kagami.broker.config.StaticConfig;
 import io.kagami.broker.metadata.ClusterReader;
 import io.kagami.log.LogDirectories;

@@ -11,8 +11,8 @@ import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.shard.CoordinatorMemory;
 import io.kagami.log.LogView;
 import io.kagami.mirror.core.PartitionName;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
-import io.kagami.mirror.sync.offsets.core.ShareState;
+import io.kagami.mirror.core.offsets.GroupPosition;
+import io.kagami.mirror.core.offsets.ShareState;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -86,6 +86,7 @@ final class SharePartition {
         return partition;
     }
 
+    @SuppressWarnings("ReferenceEquality") // an equal successor is another object
     boolean serves(Partition current) {
         return !closed && current == partition && partition.tenure() == tenure;
     }

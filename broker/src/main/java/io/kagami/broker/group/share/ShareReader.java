@@ -17,7 +17,7 @@ import io.kagami.log.LogFetch.Kind;
 import io.kagami.log.LogSlice;
 import io.kagami.log.LogView;
 import io.kagami.log.NotLocalException;
-import io.kagami.mirror.sync.offsets.core.ShareState;
+import io.kagami.mirror.core.offsets.ShareState;
 import io.kagami.protocol.codec.SliceRecords;
 import java.io.IOException;
 import java.util.List;

@@ -1,8 +1,7 @@
 package io.kagami.broker.metadata.core;
 
-import io.kagami.mirror.core.Flag;
 import io.kagami.mirror.core.Desired;
-import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.Flag;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.Set;

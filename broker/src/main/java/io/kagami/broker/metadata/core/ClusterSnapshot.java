@@ -2,7 +2,7 @@ package io.kagami.broker.metadata.core;
 
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.core.Forwarding;
-import io.kagami.mirror.push.core.TargetMemory;
+import io.kagami.mirror.core.push.TargetMemory;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.HashMap;

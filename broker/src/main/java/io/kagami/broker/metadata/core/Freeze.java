@@ -1,7 +1,7 @@
 package io.kagami.broker.metadata.core;
 
 import io.kagami.mirror.core.Forwarding;
-import io.kagami.mirror.push.core.Push;
+import io.kagami.mirror.core.push.Push;
 import io.kagami.protocol.status.FrozenMark;
 import java.time.Instant;
 import java.util.HashMap;

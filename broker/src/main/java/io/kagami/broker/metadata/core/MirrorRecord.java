@@ -1,12 +1,11 @@
 package io.kagami.broker.metadata.core;
 
-import io.kagami.mirror.core.Flag;
 import io.kagami.broker.metadata.core.ClusterState.Change;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Feature;
+import io.kagami.mirror.core.Flag;
 import io.kagami.mirror.core.Forwarding;
-import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.StoredOperation;
 import io.kagami.mirror.core.role.Command;
 import io.kagami.mirror.core.role.RoleFlags;
@@ -446,8 +445,7 @@ public sealed interface MirrorRecord extends ClusterRecord {
         }
     }
 
-    record DesiredSet(String mirror, List<String> topics, Desired desired, Set<Flag> permits)
-            implements MirrorRecord {
+    record DesiredSet(String mirror, List<String> topics, Desired desired, Set<Flag> permits) implements MirrorRecord {
         /** Leaves room for the other fields in a Raft entry of 4 MiB. Topic names are ASCII. */
         private static final int TOPIC_BYTES_MAX = (4 << 20) - 1024;
 
@@ -520,8 +518,7 @@ public sealed interface MirrorRecord extends ClusterRecord {
                 if (topic.role().isStopped()) {
                     return; // two commands at once: one stop, so one stop id
                 }
-                Set<Flag> next =
-                        topic.flags().after(desired, permits, change.brokers.supports(PastFeature.ROLE_RULES));
+                Set<Flag> next = topic.flags().after(desired, permits, change.brokers.supports(PastFeature.ROLE_RULES));
                 change.put(withMirror(topic, topic.mirror(), desired, topic.sourceTopicId(), change.index, next));
             });
         }

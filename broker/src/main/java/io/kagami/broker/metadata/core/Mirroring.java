@@ -1,6 +1,6 @@
 package io.kagami.broker.metadata.core;
 
-import io.kagami.mirror.copy.align.core.CopyBack;
+import io.kagami.mirror.core.copy.CopyBack;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -3,7 +3,7 @@ package io.kagami.broker.metadata.core;
 import io.kagami.broker.metadata.core.Incident.Affected;
 import io.kagami.broker.metadata.core.Incident.Kind;
 import io.kagami.log.core.ProducerIdRange;
-import io.kagami.mirror.copy.align.core.CopyBack;
+import io.kagami.mirror.core.copy.CopyBack;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;

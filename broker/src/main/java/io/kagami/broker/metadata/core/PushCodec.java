@@ -1,15 +1,15 @@
 package io.kagami.broker.metadata.core;
 
-import io.kagami.mirror.copy.align.core.CopyBack;
-import io.kagami.mirror.push.core.Fillers;
-import io.kagami.mirror.push.core.Push;
-import io.kagami.mirror.push.core.PushProgress;
-import io.kagami.mirror.push.core.TargetConfigs;
-import io.kagami.mirror.push.core.TargetMemory;
-import io.kagami.mirror.push.core.TargetMemory.GroupPartition;
-import io.kagami.mirror.push.core.TargetMemory.Recreation;
-import io.kagami.mirror.push.core.TargetMemory.SavedOffset;
-import io.kagami.mirror.push.core.TargetMemory.SeenOffset;
+import io.kagami.mirror.core.copy.CopyBack;
+import io.kagami.mirror.core.push.Fillers;
+import io.kagami.mirror.core.push.Push;
+import io.kagami.mirror.core.push.PushProgress;
+import io.kagami.mirror.core.push.TargetConfigs;
+import io.kagami.mirror.core.push.TargetMemory;
+import io.kagami.mirror.core.push.TargetMemory.GroupPartition;
+import io.kagami.mirror.core.push.TargetMemory.Recreation;
+import io.kagami.mirror.core.push.TargetMemory.SavedOffset;
+import io.kagami.mirror.core.push.TargetMemory.SeenOffset;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.Traces;
 import java.util.HashMap;
@@ -84,8 +84,9 @@ final class PushCodec {
         boolean traced = !progress.traces().equals(Traces.NONE);
         boolean filled = traced || !progress.fillers().equals(Fillers.NONE);
         out.int32(filled ? ~progress.generation() : progress.generation()).int32(progress.owner());
-        out.list(Stream.ofNullable(progress.failure()).toList(), cause -> out.string(cause.code())
-                .strings(cause.values()));
+        out.list(
+                Stream.ofNullable(progress.failure()).toList(),
+                cause -> out.string(cause.code()).strings(cause.values()));
         if (filled) {
             out.int8((progress.fillers().pending() ? PENDING : 0) | (traced ? TRACED : 0));
             write(out, progress.fillers());
@@ -186,8 +187,9 @@ final class PushCodec {
         Map<String, Map<Integer, T>> byGroup = new TreeMap<>();
         offsets.forEach((key, offset) ->
                 byGroup.computeIfAbsent(key.group(), any -> new TreeMap<>()).put(key.partition(), offset));
-        out.list(byGroup.entrySet(), group -> out.string(group.getKey())
-                .list(group.getValue().entrySet(), row -> {
+        out.list(
+                byGroup.entrySet(),
+                group -> out.string(group.getKey()).list(group.getValue().entrySet(), row -> {
                     out.int32(row.getKey());
                     value.accept(row.getValue());
                 }));

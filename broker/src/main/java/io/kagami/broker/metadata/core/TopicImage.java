@@ -1,12 +1,11 @@
 package io.kagami.broker.metadata.core;
 
-import io.kagami.mirror.core.Flag;
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Flag;
 import io.kagami.mirror.core.Forwarding;
-import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.core.role.RoleFlags;
 import io.kagami.mirror.core.role.TopicRole;
-import io.kagami.mirror.push.core.Push;
 import java.util.AbstractList;
 import java.util.List;
 import java.util.Map;
@@ -50,8 +49,9 @@ public record TopicImage(
         configs = OwnTopics.settings(name, configs);
         List<PartitionImage> images = List.copyOf(partitionImages);
         partitionImages = images;
-        role = new RoleFlags(mirror, desired, permits, forwarding, push).role(() -> images.stream()
-                .anyMatch(partition -> partition.mirroring().readOnly()));
+        role = new RoleFlags(mirror, desired, permits, forwarding, push)
+                .role(() -> images.stream()
+                        .anyMatch(partition -> partition.mirroring().readOnly()));
     }
 
     public TopicImage(

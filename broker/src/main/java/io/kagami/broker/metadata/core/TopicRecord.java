@@ -6,7 +6,7 @@ import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Forwarding;
 import io.kagami.mirror.core.StartedTopics;
-import io.kagami.mirror.push.core.Push;
+import io.kagami.mirror.core.push.Push;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;

@@ -1,6 +1,5 @@
 package io.kagami.broker.mirror.api;
 
-import io.kagami.mirror.core.Flag;
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.QuorumHealth;
 import io.kagami.broker.metadata.core.ClusterRules;
@@ -9,6 +8,7 @@ import io.kagami.broker.metadata.core.PrefixRules;
 import io.kagami.broker.network.check.NodeCheck;
 import io.kagami.broker.partition.core.FullDisks;
 import io.kagami.mirror.config.admission.ConfigAdmission;
+import io.kagami.mirror.core.Flag;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.TopicSelector;

@@ -1,9 +1,9 @@
 package io.kagami.broker.mirror.api;
 
-import io.kagami.mirror.core.Flag;
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.network.Access;
 import io.kagami.mirror.MirrorEngine;
+import io.kagami.mirror.core.Flag;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicRequest;

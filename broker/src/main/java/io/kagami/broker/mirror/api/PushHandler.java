@@ -1,7 +1,5 @@
 package io.kagami.broker.mirror.api;
 
-import io.kagami.mirror.core.Flag;
-import io.kagami.mirror.core.Mark;
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.CurrentImage;
 import io.kagami.broker.metadata.core.ClusterImage;
@@ -12,6 +10,8 @@ import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.config.MirrorKey;
 import io.kagami.mirror.config.admission.ConfigAdmission;
 import io.kagami.mirror.core.Feature;
+import io.kagami.mirror.core.Flag;
+import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.StopRequest;

@@ -1,11 +1,11 @@
 package io.kagami.broker.mirror.core;
 
-import io.kagami.mirror.copy.lag.core.LagClock;
-import io.kagami.mirror.copy.lag.core.LagSample;
 import io.kagami.mirror.core.Completeness;
 import io.kagami.mirror.core.Cuts;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.PartitionState;
+import io.kagami.mirror.core.copy.LagClock;
+import io.kagami.mirror.core.copy.LagSample;
 import io.kagami.mirror.core.packed.Codec;
 import io.kagami.mirror.core.packed.PackedMap;
 import java.nio.ByteBuffer;

@@ -9,7 +9,7 @@ import io.kagami.log.core.BatchHeader;
 import io.kagami.mirror.Failpoint;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Feature;
-import io.kagami.mirror.kept.core.FileRules;
+import io.kagami.mirror.core.copy.FileRules;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.KeptRange.Purpose;
 import io.kagami.mirror.ports.LossLedger;

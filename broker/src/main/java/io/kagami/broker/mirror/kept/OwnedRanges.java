@@ -3,7 +3,7 @@ package io.kagami.broker.mirror.kept;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.Mirroring;
 import io.kagami.broker.metadata.core.TopicImage;
-import io.kagami.mirror.copy.align.core.CopyBack;
+import io.kagami.mirror.core.copy.CopyBack;
 import io.kagami.mirror.ports.KeptRange;
 import io.kagami.protocol.status.KeptItem.Cause;
 import java.util.Optional;

@@ -1,6 +1,5 @@
 package io.kagami.broker.mirror.ports;
 
-import io.kagami.mirror.core.Flag;
 import io.kagami.broker.config.ConfigContext;
 import io.kagami.broker.config.GroupConfigs;
 import io.kagami.broker.config.TieringRules;
@@ -35,8 +34,8 @@ import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.config.MirrorKey;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Feature;
+import io.kagami.mirror.core.Flag;
 import io.kagami.mirror.core.Forwarding;
-import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.LocalAcls;
 import io.kagami.mirror.ports.LocalCluster;

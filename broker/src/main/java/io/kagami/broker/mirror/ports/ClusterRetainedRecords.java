@@ -9,7 +9,7 @@ import io.kagami.broker.metadata.core.PushRecord;
 import io.kagami.broker.mirror.kept.KeptStore;
 import io.kagami.broker.mirror.kept.RetainCalls;
 import io.kagami.broker.network.rpc.NodeCalls;
-import io.kagami.mirror.copy.align.core.CopyBack;
+import io.kagami.mirror.core.copy.CopyBack;
 import io.kagami.mirror.ports.KeptRange;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorPartition;

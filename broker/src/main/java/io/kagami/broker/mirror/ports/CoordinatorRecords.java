@@ -8,10 +8,10 @@ import io.kagami.broker.transaction.core.TxnPhase;
 import io.kagami.broker.transaction.core.TxnRecord;
 import io.kagami.broker.transaction.core.TxnRecords;
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.offsets.GroupPosition;
 import io.kagami.mirror.ports.InternalRecords;
 import io.kagami.mirror.ports.InternalRecords.OffsetRecord;
 import io.kagami.mirror.ports.InternalRecords.StateRecord;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import java.nio.ByteBuffer;
 import java.util.HashSet;
 import java.util.Optional;
@@ -47,13 +47,12 @@ public final class CoordinatorRecords implements InternalRecords {
     }
 
     private static StateRecord state(Txn txn) {
-        Step step =
-                switch (txn.phase()) {
-                    case EMPTY -> Step.INITIALIZED;
-                    case PREPARE_COMMIT -> Step.PREPARE_COMMIT;
-                    case COMPLETE_COMMIT -> Step.COMPLETE_COMMIT;
-                    default -> Step.OTHER;
-                };
+        Step step = switch (txn.phase()) {
+            case EMPTY -> Step.INITIALIZED;
+            case PREPARE_COMMIT -> Step.PREPARE_COMMIT;
+            case COMPLETE_COMMIT -> Step.COMPLETE_COMMIT;
+            default -> Step.OTHER;
+        };
         Set<PartitionName> partitions = new HashSet<>();
         txn.partitions().forEach(each -> partitions.add(new PartitionName(each.topic(), each.partition())));
         return new StateRecord(

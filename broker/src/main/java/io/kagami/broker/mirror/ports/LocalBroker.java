@@ -18,7 +18,7 @@ import io.kagami.log.StorageFault;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ProducerEntry;
 import io.kagami.log.core.Removal;
-import io.kagami.mirror.cut.core.PartitionCut;
+import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.ports.KeptRange.Purpose;
 import io.kagami.mirror.ports.LocalPartitions;
 import io.kagami.mirror.ports.LocalPartitions.AppendOutcome;

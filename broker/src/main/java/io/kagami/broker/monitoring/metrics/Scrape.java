@@ -1,9 +1,9 @@
 package io.kagami.broker.monitoring.metrics;
 
-import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.bucket.Backup;
 import io.kagami.broker.bucket.read.BucketReads;
 import io.kagami.broker.bucket.round.BackupStatus;
+import io.kagami.broker.config.BrokerConfig;
 import io.kagami.broker.config.MetricsConfig;
 import io.kagami.broker.group.GroupCoordinator;
 import io.kagami.broker.metadata.Cluster;

@@ -1,6 +1,6 @@
 package io.kagami.broker.monitoring.status;
 
-import io.kagami.broker.BrokerConfig.HostPort;
+import io.kagami.broker.config.BrokerConfig.HostPort;
 import io.kagami.broker.metadata.QuorumHealth;
 import io.kagami.broker.metadata.core.BrokerImage;
 import io.kagami.broker.metadata.core.ClusterImage;

@@ -2,8 +2,8 @@ package io.kagami.broker.network.peer;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.kagami.broker.BrokerConfig.Listener;
-import io.kagami.broker.ConfigFault;
+import io.kagami.broker.config.BrokerConfig.Listener;
+import io.kagami.broker.config.ConfigFault;
 import io.kagami.broker.metadata.core.Brokers;
 import io.kagami.broker.network.ConnectionSecurity;
 import io.kagami.broker.network.ErrorResponses;

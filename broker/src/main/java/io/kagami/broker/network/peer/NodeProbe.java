@@ -45,7 +45,7 @@ public final class NodeProbe {
     /**
      * Probes all addresses at once, and blocks until each has responded or timed out.
      *
-     * @throws io.kagami.broker.ConfigFault if this node's credentials are unusable
+     * @throws io.kagami.broker.config.ConfigFault if this node's credentials are unusable
      */
     public static List<Result> run(PeerSettings settings, String clusterId, Collection<String> addresses) {
         ClusterNetwork.checkLogin(

@@ -1,6 +1,6 @@
 package io.kagami.broker.network.peer;
 
-import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.config.BrokerConfig;
 import io.kagami.broker.config.ClusterConfig;
 import io.kagami.broker.config.SecurityConfig;
 import io.kagami.protocol.security.ServerTls;

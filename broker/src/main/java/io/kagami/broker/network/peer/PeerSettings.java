@@ -1,6 +1,6 @@
 package io.kagami.broker.network.peer;
 
-import io.kagami.broker.BrokerConfig.Listener;
+import io.kagami.broker.config.BrokerConfig.Listener;
 import io.kagami.broker.core.security.Authorizer;
 import io.kagami.protocol.security.ClientSecurity;
 import java.util.Optional;

@@ -1,6 +1,5 @@
 package io.kagami.broker.network.rpc;
 
-import io.kagami.mirror.core.Flag;
 import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
 import com.fasterxml.jackson.annotation.PropertyAccessor;
 import com.fasterxml.jackson.core.JsonGenerator;
@@ -21,6 +20,7 @@ import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.type.TypeFactory;
 import com.fasterxml.jackson.dataformat.smile.SmileGenerator;
 import com.fasterxml.jackson.dataformat.smile.databind.SmileMapper;
+import io.kagami.mirror.core.Flag;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.protocol.LongNames;
 import io.kagami.protocol.codec.RecordSchema;
@@ -71,8 +71,8 @@ final class CallMapper {
                 .addDeserializer(PartitionState.class, reading(EncodedState.class, EncodedState::decode))
                 .addDeserializer(String.class, fromText(LongNames::share))
                 .addSerializer(Flag.class, writing(flag -> ((Flag) flag).name()))
-.addDeserializer(Flag.class, fromText(Flag::named))
-.addDeserializer(Uuid.class, fromText(Uuid::fromString))
+                .addDeserializer(Flag.class, fromText(Flag::named))
+                .addDeserializer(Uuid.class, fromText(Uuid::fromString))
                 .addDeserializer(Optional.class, new Container<>(type -> type.containedType(0), Optional::ofNullable))
                 .addDeserializer(List.class, new Container<>(CallMapper::elements, list -> (List<?>) list))
                 .addDeserializer(

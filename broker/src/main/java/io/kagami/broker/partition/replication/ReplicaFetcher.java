@@ -6,9 +6,9 @@ import io.kagami.broker.partition.Partition.Mode;
 import io.kagami.broker.partition.Replica;
 import io.kagami.broker.partition.core.ReadLease;
 import io.kagami.log.LogView;
-import io.kagami.mirror.copy.fetch.core.FetchSession;
-import io.kagami.mirror.copy.fetch.core.FetchSession.Plan;
-import io.kagami.mirror.copy.fetch.core.FetchSession.Slot;
+import io.kagami.mirror.core.copy.FetchSession;
+import io.kagami.mirror.core.copy.FetchSession.Plan;
+import io.kagami.mirror.core.copy.FetchSession.Slot;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.client.Reply;
@@ -128,6 +128,7 @@ final class ReplicaFetcher {
         }
     }
 
+    @SuppressWarnings("ReferenceEquality") // an equal successor is another object
     synchronized void unassign(Replica replica) {
         PartitionId id = replica.id();
         Assignment current = assigned.get(id);
@@ -252,6 +253,7 @@ final class ReplicaFetcher {
         return Math.max(1, Math.min(nowMs + context.config().fetchWaitMaxMs(), nextDueMs) - nowMs);
     }
 
+    @SuppressWarnings("ReferenceEquality") // an equal successor is another object
     private void position(PartitionId id) {
         Assignment assignment = assigned.get(id);
         Replica replica = assignment.replica();
@@ -303,10 +305,11 @@ final class ReplicaFetcher {
 
     private FetchRequestData request(Plan<PartitionId> plan, int waitMs) {
         Map<Uuid, FetchTopic> topics = new LinkedHashMap<>();
-        plan.toSend().forEach((id, slot) -> topics.computeIfAbsent(
-                        id.topicId(), topicId -> new FetchTopic().setTopicId(topicId))
-                .partitions()
-                .add(partition(id, slot)));
+        plan.toSend()
+                .forEach((id, slot) -> topics.computeIfAbsent(
+                                id.topicId(), topicId -> new FetchTopic().setTopicId(topicId))
+                        .partitions()
+                        .add(partition(id, slot)));
         return new FetchRequestData()
                 .setReplicaState(new FetchRequestData.ReplicaState()
                         .setReplicaId(context.self())

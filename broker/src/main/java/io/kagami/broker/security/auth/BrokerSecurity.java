@@ -1,7 +1,7 @@
 package io.kagami.broker.security.auth;
 
-import io.kagami.broker.BrokerConfig;
-import io.kagami.broker.ConfigFault;
+import io.kagami.broker.config.BrokerConfig;
+import io.kagami.broker.config.ConfigFault;
 import io.kagami.broker.config.ListenerSecurityConfig;
 import io.kagami.broker.config.LoginPluginConfig;
 import io.kagami.broker.config.SecurityConfig;

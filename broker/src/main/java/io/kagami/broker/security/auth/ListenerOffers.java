@@ -1,6 +1,6 @@
 package io.kagami.broker.security.auth;
 
-import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.config.BrokerConfig;
 import io.kagami.broker.config.ListenerSecurityConfig;
 import io.kagami.broker.security.core.LoginOffer;
 import io.kagami.protocol.security.Certificates.Validity;

@@ -1,6 +1,6 @@
 package io.kagami.broker.security.auth;
 
-import io.kagami.broker.ConfigFault;
+import io.kagami.broker.config.ConfigFault;
 import io.kagami.broker.config.ListenerSecurityConfig;
 import io.kagami.broker.network.ConnectionSecurity;
 import io.kagami.broker.network.Session;

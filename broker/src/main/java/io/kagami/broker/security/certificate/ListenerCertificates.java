@@ -1,7 +1,7 @@
 package io.kagami.broker.security.certificate;
 
-import io.kagami.broker.BrokerConfig;
-import io.kagami.broker.ConfigFault;
+import io.kagami.broker.config.BrokerConfig;
+import io.kagami.broker.config.ConfigFault;
 import io.kagami.broker.config.ListenerSecurityConfig;
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.core.BrokerImage;

@@ -1,7 +1,7 @@
 package io.kagami.broker.security.core;
 
 import io.kagami.mirror.core.TopicSelector;
-import io.kagami.mirror.sync.acls.core.SourceLogins;
+import io.kagami.mirror.core.acls.SourceLogins;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.Printable;

@@ -1,7 +1,7 @@
 package io.kagami.broker.tools.adopt;
 
-import io.kagami.broker.BrokerConfig;
-import io.kagami.broker.api.BrokerSetting;
+import io.kagami.broker.config.BrokerConfig;
+import io.kagami.broker.config.BrokerSetting;
 import io.kagami.broker.metadata.ClusterReader;
 import io.kagami.broker.metadata.RaftCluster;
 import io.kagami.broker.metadata.core.ClusterRecord;

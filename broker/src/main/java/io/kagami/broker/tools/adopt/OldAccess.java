@@ -1,6 +1,6 @@
 package io.kagami.broker.tools.adopt;
 
-import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.config.BrokerConfig;
 import io.kagami.broker.config.BrokerKey;
 import io.kagami.broker.config.SecurityConfig;
 import io.kagami.broker.core.security.Authorizer;

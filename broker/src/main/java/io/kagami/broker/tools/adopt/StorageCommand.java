@@ -1,7 +1,7 @@
 package io.kagami.broker.tools.adopt;
 
-import io.kagami.broker.BrokerConfig;
-import io.kagami.broker.ConfigFault;
+import io.kagami.broker.config.BrokerConfig;
+import io.kagami.broker.config.ConfigFault;
 import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.metadata.ClusterReader;
 import io.kagami.broker.metadata.core.ClusterState;

@@ -1,10 +1,10 @@
 package io.kagami.broker.tools.bucket;
 
-import io.kagami.broker.ConfigFault;
 import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.bucket.store.ObjectStore;
 import io.kagami.broker.bucket.store.ObjectStores;
 import io.kagami.broker.config.BucketConfig;
+import io.kagami.broker.config.ConfigFault;
 import io.kagami.broker.tools.command.CommandSyntax;
 import io.kagami.broker.tools.command.StorageTool;
 import io.kagami.log.StorageFault;

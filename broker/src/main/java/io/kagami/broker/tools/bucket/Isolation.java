@@ -1,6 +1,6 @@
 package io.kagami.broker.tools.bucket;
 
-import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.config.BrokerConfig;
 import io.kagami.broker.metadata.core.ClusterState;
 import io.kagami.broker.metadata.core.Registration;
 import io.kagami.protocol.platform.Platform;

@@ -1,8 +1,8 @@
 package io.kagami.broker.tools.bucket;
 
-import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.bucket.format.BucketReader.Loss;
 import io.kagami.broker.bucket.format.Point;
+import io.kagami.broker.config.BrokerConfig;
 import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.group.OffsetsTopic;
 import io.kagami.broker.group.core.record.GroupRecord;

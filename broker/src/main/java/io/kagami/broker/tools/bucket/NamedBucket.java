@@ -1,8 +1,8 @@
 package io.kagami.broker.tools.bucket;
 
-import io.kagami.broker.ConfigFault;
 import io.kagami.broker.config.BrokerKey;
 import io.kagami.broker.config.BucketConfig;
+import io.kagami.broker.config.ConfigFault;
 import io.kagami.broker.config.ConfigOverride;
 import io.kagami.broker.config.ServerFile;
 import io.kagami.protocol.command.BucketOptions;

@@ -1,6 +1,6 @@
 package io.kagami.broker.tools.bucket;
 
-import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.config.BrokerConfig;
 import io.kagami.broker.config.BrokerKey;
 import io.kagami.broker.metadata.ClusterReader;
 import io.kagami.broker.partition.replication.StampFile;

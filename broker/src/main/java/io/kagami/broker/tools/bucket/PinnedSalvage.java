@@ -1,9 +1,9 @@
 package io.kagami.broker.tools.bucket;
 
-import io.kagami.broker.ConfigFault;
 import io.kagami.broker.bucket.format.PinnedLog;
 import io.kagami.broker.bucket.store.ObjectStore;
 import io.kagami.broker.bucket.store.ObjectStores;
+import io.kagami.broker.config.ConfigFault;
 import io.kagami.protocol.command.BucketOptions;
 import io.kagami.protocol.records.PinnedRange;
 import io.kagami.protocol.records.PinnedReader;

@@ -1,12 +1,12 @@
 package io.kagami.broker.tools.bucket;
 
-import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.bucket.format.Point;
 import io.kagami.broker.bucket.format.PointKey;
 import io.kagami.broker.bucket.format.PointState;
 import io.kagami.broker.bucket.format.Points;
 import io.kagami.broker.bucket.round.LostCluster;
 import io.kagami.broker.bucket.store.BucketException;
+import io.kagami.broker.config.BrokerConfig;
 import io.kagami.broker.config.BrokerKey;
 import io.kagami.broker.config.BucketConfig;
 import io.kagami.broker.config.ClusterConfig;
@@ -54,9 +54,10 @@ final class RecoverBucket extends BucketOptions.Recover implements BucketCommand
             node.requireEmpty();
             // The library for the indexes loads while the first request builds the SDK's client.
             Platform.current().spawn("load-indexes", session.disk()::prepareToMap);
-            PointChoice choice = PointChoice.of(session, at, point -> selection
-                    .behind(point, readable(point))
-                    .isEmpty());
+            PointChoice choice = PointChoice.of(
+                    session,
+                    at,
+                    point -> selection.behind(point, readable(point)).isEmpty());
             recover(session, config, node, choice, selection);
         } catch (SecurityFault e) {
             throw new CommandRefused(e.getMessage());

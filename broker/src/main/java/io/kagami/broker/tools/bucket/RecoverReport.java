@@ -1,7 +1,7 @@
 package io.kagami.broker.tools.bucket;
 
-import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.bucket.format.Points;
+import io.kagami.broker.config.BrokerConfig;
 import io.kagami.broker.config.BucketConfig;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.ClusterState;

@@ -12,7 +12,7 @@ import io.kagami.log.StartDigest;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.GapPadding;
 import io.kagami.log.core.ProducerEntry;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
+import io.kagami.mirror.core.offsets.GroupPosition;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;

@@ -5,7 +5,7 @@ import io.kagami.broker.group.core.record.GroupRecord.Commit;
 import io.kagami.broker.group.core.record.GroupRecord.Offset;
 import io.kagami.broker.group.core.record.GroupRecords;
 import io.kagami.broker.partition.shard.ShardLoad;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
+import io.kagami.mirror.core.offsets.GroupPosition;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.RecordView;
 import java.util.Comparator;

@@ -1,6 +1,6 @@
 package io.kagami.broker.tools.command;
 
-import io.kagami.broker.ConfigFault;
+import io.kagami.broker.config.ConfigFault;
 import io.kagami.raft.StoreFault;
 import java.io.IOException;
 import java.io.PrintStream;

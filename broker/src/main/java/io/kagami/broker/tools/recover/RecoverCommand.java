@@ -1,6 +1,6 @@
 package io.kagami.broker.tools.recover;
 
-import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.config.BrokerConfig;
 import io.kagami.broker.metadata.MetadataRecovery;
 import io.kagami.broker.metadata.core.BrokerImage;
 import io.kagami.broker.metadata.core.ClusterState;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.broker.Broker;
-import io.kagami.broker.BrokerConfig;
-import io.kagami.broker.BrokerConfigReader;
-import io.kagami.broker.ConfigFault;
+import io.kagami.broker.config.BrokerConfig;
+import io.kagami.broker.config.BrokerConfigReader;
+import io.kagami.broker.config.ConfigFault;
 import io.kagami.broker.config.ConfigOverride;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -161,9 +161,11 @@ class ImageConfigTest {
             })
     void anErrorNamesTheVariableAndNoSecret(String variables, String named) {
         assertThatThrownBy(() -> load(variables))
-                .isInstanceOfSatisfying(ConfigFault.class, fault -> assertThat(image.withVariables(fault.getMessage()))
-                        .contains(named)
-                        .doesNotContain("--override", "s3cret"));
+                .isInstanceOfSatisfying(
+                        ConfigFault.class,
+                        fault -> assertThat(image.withVariables(fault.getMessage()))
+                                .contains(named)
+                                .doesNotContain("--override", "s3cret"));
     }
 
     @ParameterizedTest
@@ -323,9 +325,11 @@ class ImageConfigTest {
     void anErrorInAMountedFileSuggestsNoVariable() throws IOException {
         write("mnt/shared/config/server.properties", "num.partitions=many");
         assertThatThrownBy(() -> load("A=b"))
-                .isInstanceOfSatisfying(ConfigFault.class, fault -> assertThat(image.withVariables(fault.getMessage()))
-                        .contains("server.properties:1")
-                        .doesNotContain("KAFKA_"));
+                .isInstanceOfSatisfying(
+                        ConfigFault.class,
+                        fault -> assertThat(image.withVariables(fault.getMessage()))
+                                .contains("server.properties:1")
+                                .doesNotContain("KAFKA_"));
     }
 
     @Test

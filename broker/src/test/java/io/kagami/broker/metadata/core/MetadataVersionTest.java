@@ -1,6 +1,5 @@
 package io.kagami.broker.metadata.core;
 
-import io.kagami.mirror.core.Mark;
 import static io.kagami.broker.metadata.core.TestCluster.PARTITION;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -27,6 +26,7 @@ import io.kagami.broker.metadata.core.TopicRecord.TopicCreated;
 import io.kagami.broker.metadata.core.TopicRecord.TopicDeleted;
 import io.kagami.broker.metadata.core.TopicRecord.TopicGrown;
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.core.Permit;
 import java.nio.ByteBuffer;
 import java.util.Arrays;

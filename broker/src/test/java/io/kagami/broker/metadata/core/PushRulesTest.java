@@ -1,23 +1,22 @@
 package io.kagami.broker.metadata.core;
 
-import io.kagami.mirror.core.Mark;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.mirror.copy.align.core.CopyBack;
 import io.kagami.mirror.core.Desired;
-import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.Mark;
+import io.kagami.mirror.core.copy.CopyBack;
+import io.kagami.mirror.core.push.Fillers;
+import io.kagami.mirror.core.push.Push;
+import io.kagami.mirror.core.push.Push.Stage;
+import io.kagami.mirror.core.push.PushProgress;
+import io.kagami.mirror.core.push.TargetConfigs;
+import io.kagami.mirror.core.push.TargetMemory;
+import io.kagami.mirror.core.push.TargetMemory.GroupPartition;
+import io.kagami.mirror.core.push.TargetMemory.Recreation;
+import io.kagami.mirror.core.push.TargetMemory.SavedOffset;
+import io.kagami.mirror.core.push.TargetMemory.SeenOffset;
 import io.kagami.mirror.ports.LocalPushes.KeptPrefix;
 import io.kagami.mirror.ports.LocalPushes.StageChange;
-import io.kagami.mirror.push.core.Fillers;
-import io.kagami.mirror.push.core.Push;
-import io.kagami.mirror.push.core.Push.Stage;
-import io.kagami.mirror.push.core.PushProgress;
-import io.kagami.mirror.push.core.TargetConfigs;
-import io.kagami.mirror.push.core.TargetMemory;
-import io.kagami.mirror.push.core.TargetMemory.GroupPartition;
-import io.kagami.mirror.push.core.TargetMemory.Recreation;
-import io.kagami.mirror.push.core.TargetMemory.SavedOffset;
-import io.kagami.mirror.push.core.TargetMemory.SeenOffset;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.Traces;
 import java.util.List;

@@ -5,14 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Forwarding;
+import io.kagami.mirror.core.push.Push;
+import io.kagami.mirror.core.push.Push.Stage;
+import io.kagami.mirror.core.push.PushProgress;
+import io.kagami.mirror.core.push.TargetMemory;
 import io.kagami.mirror.ports.KeptRange;
 import io.kagami.mirror.ports.LocalPushes.KeptPrefix;
 import io.kagami.mirror.ports.LocalPushes.StageChange;
 import io.kagami.mirror.ports.MirrorPartition;
-import io.kagami.mirror.push.core.Push;
-import io.kagami.mirror.push.core.Push.Stage;
-import io.kagami.mirror.push.core.PushProgress;
-import io.kagami.mirror.push.core.TargetMemory;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.status.KeptItem.Cause;
 import java.util.Collections;

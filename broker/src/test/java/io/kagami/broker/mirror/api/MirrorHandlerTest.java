@@ -1,6 +1,5 @@
 package io.kagami.broker.mirror.api;
 
-import io.kagami.mirror.core.Flag;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
@@ -19,10 +18,10 @@ import io.kagami.mirror.MirrorEngine;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.core.Cuts;
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Flag;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.OperationRequest;
-import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.peer.CoordinatorCalls;
 import io.kagami.mirror.peer.Coordinators;

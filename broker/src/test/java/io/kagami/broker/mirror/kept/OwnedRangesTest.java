@@ -1,7 +1,5 @@
 package io.kagami.broker.mirror.kept;
 
-import io.kagami.mirror.core.Flag;
-import io.kagami.mirror.core.Mark;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.metadata.core.ClusterRecord;
@@ -11,17 +9,19 @@ import io.kagami.broker.metadata.core.ReplicationChange;
 import io.kagami.broker.metadata.core.TestCluster;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.metadata.core.TopicRecord;
-import io.kagami.mirror.copy.align.core.CopyBack;
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Flag;
+import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.copy.CopyBack;
+import io.kagami.mirror.core.push.Push;
+import io.kagami.mirror.core.push.PushProgress;
+import io.kagami.mirror.core.push.TargetConfigs;
 import io.kagami.mirror.ports.KeptRange;
 import io.kagami.mirror.ports.KeptRange.Purpose;
 import io.kagami.mirror.ports.LocalPushes.KeptPrefix;
 import io.kagami.mirror.ports.LocalPushes.StageChange;
 import io.kagami.mirror.ports.MirrorPartition;
-import io.kagami.mirror.push.core.Push;
-import io.kagami.mirror.push.core.PushProgress;
-import io.kagami.mirror.push.core.TargetConfigs;
 import io.kagami.protocol.status.KeptItem.Cause;
 import java.util.List;
 import java.util.Map;

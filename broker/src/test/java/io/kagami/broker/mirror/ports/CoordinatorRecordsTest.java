@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.offsets.GroupPosition;
 import io.kagami.mirror.ports.InternalRecords.OffsetRecord;
 import io.kagami.mirror.ports.InternalRecords.StateRecord;
 import io.kagami.mirror.ports.InternalRecords.Step;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import java.util.Set;

@@ -18,7 +18,7 @@ import io.kagami.log.LogDirectory;
 import io.kagami.log.LogOptions;
 import io.kagami.log.disk.DiskWatch;
 import io.kagami.mirror.core.Desired;
-import io.kagami.mirror.cut.core.PartitionCut;
+import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.ports.LocalPartitions.Result;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.protocol.records.BatchBuilder;

@@ -7,7 +7,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kagami.broker.ConfigFault;
+import io.kagami.broker.config.ConfigFault;
 import io.kagami.broker.metadata.core.QuotaEntity;
 import io.kagami.broker.metadata.core.SecurityChange.CredentialsChanged;
 import io.kagami.broker.metadata.core.SecurityChange.QuotasChanged;

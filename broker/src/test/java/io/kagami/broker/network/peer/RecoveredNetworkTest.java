@@ -2,7 +2,7 @@ package io.kagami.broker.network.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.BrokerConfigReader;
+import io.kagami.broker.config.BrokerConfigReader;
 import io.kagami.broker.network.peer.NodeProbe.Outcome;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -16,8 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** What the network between nodes contributes to a recovery. */
 class RecoveredNetworkTest {
-    private static final String SASL =
-            """
+    private static final String SASL = """
             listener.security.protocol.map=BROKER:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT
             sasl.enabled.mechanisms=PLAIN
             sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required \

@@ -3,8 +3,8 @@ package io.kagami.broker.network.peer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.kagami.broker.BrokerConfig;
-import io.kagami.broker.BrokerConfigReader;
+import io.kagami.broker.config.BrokerConfig;
+import io.kagami.broker.config.BrokerConfigReader;
 import io.kagami.broker.metadata.core.ClusterRecord;
 import io.kagami.broker.metadata.core.ClusterState;
 import io.kagami.broker.metadata.core.Registration;

@@ -2,8 +2,8 @@ package io.kagami.broker.network.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
-import io.kagami.mirror.sync.offsets.core.ShareState;
+import io.kagami.mirror.core.offsets.GroupPosition;
+import io.kagami.mirror.core.offsets.ShareState;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Method;
 import java.lang.reflect.ParameterizedType;

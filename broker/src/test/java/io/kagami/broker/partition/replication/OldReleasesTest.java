@@ -3,7 +3,7 @@ package io.kagami.broker.partition.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kagami.broker.BrokerConfigReader;
+import io.kagami.broker.config.BrokerConfigReader;
 import io.kagami.broker.config.ClusterConfig;
 import io.kagami.broker.metadata.Placement;
 import io.kagami.broker.metadata.RaftCluster;

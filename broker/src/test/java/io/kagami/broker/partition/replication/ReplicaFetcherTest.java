@@ -2,7 +2,7 @@ package io.kagami.broker.partition.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.config.BrokerConfig;
 import io.kagami.broker.config.ClusterConfig;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.network.peer.Peers;

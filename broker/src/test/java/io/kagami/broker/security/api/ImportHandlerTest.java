@@ -5,7 +5,7 @@ import static org.apache.kafka.common.protocol.Errors.POLICY_VIOLATION;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.config.BrokerConfig;
 import io.kagami.broker.metadata.MetadataErrors;
 import io.kagami.broker.metadata.RaftCluster;
 import io.kagami.broker.metadata.core.Registration;

@@ -3,9 +3,9 @@ package io.kagami.broker.security.auth;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kagami.broker.BrokerConfig;
-import io.kagami.broker.BrokerConfigReader;
-import io.kagami.broker.ConfigFault;
+import io.kagami.broker.config.BrokerConfig;
+import io.kagami.broker.config.BrokerConfigReader;
+import io.kagami.broker.config.ConfigFault;
 import io.kagami.broker.config.ListenerSecurityConfig;
 import io.kagami.broker.config.SecurityConfig;
 import io.kagami.broker.metadata.core.ClusterState;
@@ -77,10 +77,7 @@ class BrokerSecurityTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
     TLS | node.id=1 | has no known security protocol
     SSL | node.id=1 | TLS needs a certificate
     SSL | ssl.keystore.location=/missing.p12 | is not a readable file

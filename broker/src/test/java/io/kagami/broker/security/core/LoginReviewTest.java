@@ -3,7 +3,7 @@ package io.kagami.broker.security.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.TopicSelector;
-import io.kagami.mirror.sync.acls.core.SourceLogins;
+import io.kagami.mirror.core.acls.SourceLogins;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.security.Certificates.Validity;
 import io.kagami.protocol.security.ClientName;

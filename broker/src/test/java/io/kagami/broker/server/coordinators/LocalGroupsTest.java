@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.offsets.GroupPosition;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups;
 import io.kagami.mirror.ports.LocalGroups.Change;
 import io.kagami.mirror.ports.LocalGroups.Rewound;
 import io.kagami.mirror.ports.LocalGroups.Standing;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -87,8 +87,8 @@ class LocalGroupsTest {
     @Test
     void aCommitAboveTheMemoryLimitFails() throws Exception {
         try (GroupWorld world = new GroupWorld(directory, 0, 1)) {
-            assertThatThrownBy(
-                            () -> get(world.local().commit("g", Map.of(T0, to(-1, GroupPosition.consumer(5, -1, ""))))))
+            assertThatThrownBy(() ->
+                            get(world.local().commit("g", Map.of(T0, to(-1, GroupPosition.consumer(5, -1, ""))))))
                     .isInstanceOf(Refused.class);
             assertThat(get(world.local().standing("g", List.of(T0)))).isEqualTo(Standing.NONE);
         }

@@ -5,12 +5,12 @@ import static io.kagami.broker.tools.bucket.HandmadeBackup.batch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.bucket.format.Point;
 import io.kagami.broker.bucket.format.Points;
 import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.bucket.store.MemoryStore;
 import io.kagami.broker.bucket.store.ObjectStore;
+import io.kagami.broker.config.BrokerConfig;
 import io.kagami.broker.group.OffsetsTopic;
 import io.kagami.broker.group.core.record.GroupRecord;
 import io.kagami.broker.group.core.record.GroupRecords;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.kagami.broker.Broker;
-import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.TestPorts;
+import io.kagami.broker.config.BrokerConfig;
 import io.kagami.broker.metadata.core.ClusterRecordCodec;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.ReplicationChange.PartitionsReassigned;

@@ -4,9 +4,9 @@ import static io.kagami.sim.bucket.OffloadWorld.ENABLE;
 import static io.kagami.sim.bucket.OffloadWorld.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.ConfigFault;
 import io.kagami.broker.bucket.format.PointKey;
 import io.kagami.broker.bucket.format.Points;
+import io.kagami.broker.config.ConfigFault;
 import io.kagami.log.LogView;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.status.StatusCode;

@@ -1,6 +1,5 @@
 package io.kagami.sim.bucket;
 
-import io.kagami.mirror.core.Mark;
 import io.kagami.broker.metadata.core.BucketHead;
 import io.kagami.broker.metadata.core.ChunkRef;
 import io.kagami.broker.metadata.core.ClusterImage;
@@ -9,7 +8,7 @@ import io.kagami.broker.metadata.core.PartitionImage;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.partition.Replica;
 import io.kagami.log.PartitionLog;
-import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.Mark;
 import io.kagami.sim.runtime.Probe;
 import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.Node;

@@ -2,10 +2,10 @@ package io.kagami.sim.bucket;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.ConfigFault;
 import io.kagami.broker.bucket.format.PointKey;
 import io.kagami.broker.bucket.format.Points;
 import io.kagami.broker.bucket.round.OnlyCopy;
+import io.kagami.broker.config.ConfigFault;
 import io.kagami.broker.metadata.core.BucketState;
 import io.kagami.broker.metadata.core.ObjectKey;
 import io.kagami.protocol.Causes;
@@ -182,8 +182,9 @@ class OnlyCopyTest {
             assertThat(OnlyCopy.refuses(tiered.world.image(), "")).isPresent();
             assertThat(run(tiered, "admin", "pin", name, "--off", "--accept-loss"))
                     .isZero();
-            tiered.mirror.await("the release", () -> OnlyCopy.refuses(tiered.world.image(), "")
-                    .isEmpty());
+            tiered.mirror.await(
+                    "the release",
+                    () -> OnlyCopy.refuses(tiered.world.image(), "").isEmpty());
         });
     }
 

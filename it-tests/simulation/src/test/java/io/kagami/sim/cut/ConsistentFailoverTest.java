@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
+import io.kagami.mirror.core.offsets.GroupPosition;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.status.CutStatus;

@@ -4,7 +4,7 @@ import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.partition.Partition;
 import io.kagami.log.LogView;
-import io.kagami.mirror.cut.core.CutHold;
+import io.kagami.mirror.core.cut.CutHold;
 import io.kagami.sim.client.Client;
 import io.kagami.sim.client.ReadCommitted;
 import io.kagami.sim.client.Records;

@@ -2,7 +2,7 @@ package io.kagami.sim.lifecycle;
 
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.mirror.core.Phase;
-import io.kagami.mirror.sync.configs.core.HeldRecords;
+import io.kagami.mirror.core.configs.HeldRecords;
 import io.kagami.protocol.status.KeptItem;
 import io.kagami.protocol.status.ListedRange;
 import io.kagami.sim.client.ReadCommitted;

@@ -21,7 +21,7 @@ class LifecycleMutantsTest extends MutantSuite {
                     "a receipt shows a loss as 0",
                     Invariant.HONEST_RECEIPT,
                     edit(
-                            "mirror/failover/core/StopFigures",
+                            "mirror/core/failover/StopFigures",
                             "Math.max(0, sourceEnd - end)",
                             "Math.max(0, end - sourceEnd)")),
             mutant(
@@ -91,7 +91,7 @@ class LifecycleMutantsTest extends MutantSuite {
             storedMutant(
                     "a failover ignores the stored mode",
                     edit(
-                            "mirror/failover/core/FailoverChoice",
+                            "mirror/core/failover/FailoverChoice",
                             "mode != null && Mode.in(options)",
                             "false && Mode.in(options)")),
             storedMutant(
@@ -113,7 +113,7 @@ class LifecycleMutantsTest extends MutantSuite {
             mistakeMutant(
                     "the source's change to compaction is not held",
                     Invariant.LAST_COPY,
-                    edit("mirror/sync/configs/core/ConfigRules", "starts(COMPACT)", "false")),
+                    edit("mirror/core/configs/ConfigRules", "starts(COMPACT)", "false")),
             mistakeMutant(
                     "the offsets of the source's recreated topic reach the old copy",
                     Invariant.OLD_COPY,

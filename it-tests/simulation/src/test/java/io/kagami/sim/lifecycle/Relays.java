@@ -1,6 +1,6 @@
 package io.kagami.sim.lifecycle;
 
-import io.kagami.mirror.push.core.Push;
+import io.kagami.mirror.core.push.Push;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.ledger.LedgerEntry;

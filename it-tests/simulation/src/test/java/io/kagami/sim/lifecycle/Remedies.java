@@ -2,7 +2,7 @@ package io.kagami.sim.lifecycle;
 
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
-import io.kagami.mirror.push.core.Push;
+import io.kagami.mirror.core.push.Push;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
@@ -84,19 +84,17 @@ final class Remedies {
     }
 
     private Optional<Order> intent(String topic, Goal goal) {
-        Command command =
-                switch (world.role(topic)) {
-                    case ABSENT -> Command.START;
-                    case PAUSED -> goal == Goal.WRITABLE ? Command.FAILOVER : Command.RESUME;
-                    case MIRRORED, FORWARDED -> goal == Goal.WRITABLE ? Command.FAILOVER : null;
-                    case WRITABLE ->
-                        isRecreating(topic) ? Command.RECREATE : goal == Goal.MIRRORED ? Command.START : null;
-                    case PUSHED ->
-                        world.mirror.topic(topic).push().paused()
-                                ? Command.RESUME
-                                : goal == Goal.MIRRORED ? Command.HANDOVER : null;
-                    case STOPPING, HANDING_OVER -> null;
-                };
+        Command command = switch (world.role(topic)) {
+            case ABSENT -> Command.START;
+            case PAUSED -> goal == Goal.WRITABLE ? Command.FAILOVER : Command.RESUME;
+            case MIRRORED, FORWARDED -> goal == Goal.WRITABLE ? Command.FAILOVER : null;
+            case WRITABLE -> isRecreating(topic) ? Command.RECREATE : goal == Goal.MIRRORED ? Command.START : null;
+            case PUSHED ->
+                world.mirror.topic(topic).push().paused()
+                        ? Command.RESUME
+                        : goal == Goal.MIRRORED ? Command.HANDOVER : null;
+            case STOPPING, HANDING_OVER -> null;
+        };
         return Optional.ofNullable(command).map(each -> Order.of(each, topic));
     }
 

@@ -1,7 +1,7 @@
 package io.kagami.sim.lifecycle;
 
 import io.kagami.broker.metadata.core.TopicImage;
-import io.kagami.mirror.sync.offsets.core.ShareState;
+import io.kagami.mirror.core.offsets.ShareState;
 import io.kagami.sim.client.Client;
 import io.kagami.sim.client.Records;
 import io.kagami.sim.client.RequestFailed;

@@ -1,7 +1,7 @@
 package io.kagami.sim.lifecycle;
 
 import io.kagami.mirror.core.PartitionName;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
+import io.kagami.mirror.core.offsets.GroupPosition;
 import io.kagami.sim.client.ReadCommitted;
 import io.kagami.sim.mirror.Operator;
 import io.kagami.sim.source.Cleaner;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.BrokerAccess;
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.sync.offsets.core.ShareState;
+import io.kagami.mirror.core.offsets.ShareState;
 import io.kagami.sim.client.ReadCommitted;
 import io.kagami.sim.client.Records;
 import io.kagami.sim.disk.SimFileSystem;

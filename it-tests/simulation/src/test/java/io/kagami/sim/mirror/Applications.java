@@ -1,6 +1,6 @@
 package io.kagami.sim.mirror;
 
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
+import io.kagami.mirror.core.offsets.GroupPosition;
 import io.kagami.sim.client.Admin;
 import io.kagami.sim.client.Client;
 import io.kagami.sim.client.Records;

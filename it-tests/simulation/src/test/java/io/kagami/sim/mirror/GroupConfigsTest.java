@@ -5,7 +5,7 @@ import static io.kagami.sim.mirror.Notices.notice;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.mirror.sync.offsets.core.ShareState.Delivery;
+import io.kagami.mirror.core.offsets.ShareState.Delivery;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.status.Notice;

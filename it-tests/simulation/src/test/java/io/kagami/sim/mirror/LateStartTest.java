@@ -5,9 +5,9 @@ import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.kagami.mirror.copy.start.core.StartOffsets;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.copy.StartOffsets;
 import io.kagami.protocol.MirrorMessages.MirrorLeftOut;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.ledger.LedgerEntry;
@@ -300,9 +300,11 @@ class LateStartTest extends PartitionScenarios {
             }
             world.restartAll();
             assertCopy(start, 42);
-            world.await("the followers", () -> world.world.nodes().stream()
-                    .map(node -> world.auditor.log(node.id(), world.topic("t0"), 0))
-                    .allMatch(log -> log != null && log.start() == start && log.end() == 42));
+            world.await(
+                    "the followers",
+                    () -> world.world.nodes().stream()
+                            .map(node -> world.auditor.log(node.id(), world.topic("t0"), 0))
+                            .allMatch(log -> log != null && log.start() == start && log.end() == 42));
             assertThat(stop().partitions().get(0).leftOut()).isEqualTo(new LeftOut(0, start));
             assertThat(world.ledger()).isEmpty();
         });

@@ -1,11 +1,11 @@
 package io.kagami.sim.mirror;
 
-import io.kagami.mirror.core.Mark;
 import static io.kagami.sim.mirror.MirrorWorld.simulate;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.sim.disk.DiskCall;
@@ -168,8 +168,9 @@ class MirrorRecoverTest {
             world.run(5000);
             world.source.intercept = (request, response) -> response;
             world.source.disconnectAll();
-            world.await("the fencing", () -> world.states("t0").stream()
-                    .anyMatch(state -> state.phase() == Phase.EPOCH_FENCING));
+            world.await(
+                    "the fencing",
+                    () -> world.states("t0").stream().anyMatch(state -> state.phase() == Phase.EPOCH_FENCING));
             world.run(20_000);
             world.restartAll();
             world.awaitEqual();

@@ -7,7 +7,7 @@ import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.node.HeapPlan;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
-import io.kagami.mirror.sync.configs.core.ConfigRules;
+import io.kagami.mirror.core.configs.ConfigRules;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.status.FrozenMark;
 import io.kagami.sim.source.Source;

@@ -11,7 +11,7 @@ import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
-import io.kagami.mirror.failover.core.OffsetGap;
+import io.kagami.mirror.core.failover.OffsetGap;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.PrivateApi;

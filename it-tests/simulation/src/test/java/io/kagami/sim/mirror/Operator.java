@@ -1,7 +1,7 @@
 package io.kagami.sim.mirror;
 
-import io.kagami.mirror.core.Flag;
 import io.kagami.cli.CliAccess;
+import io.kagami.mirror.core.Flag;
 import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.JsonText;
@@ -333,7 +333,7 @@ public final class Operator {
 
     /** @param topics names or patterns, separated by commas */
     private MirrorTopicsRequest request(String topics, Flag... permits) {
- return request(topics, Stream.of(permits).map(Flag::storedName).toList());
+        return request(topics, Stream.of(permits).map(Flag::storedName).toList());
     }
 
     private MirrorTopicsRequest request(String topics, List<String> options) {

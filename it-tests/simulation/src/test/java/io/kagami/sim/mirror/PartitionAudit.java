@@ -1,18 +1,18 @@
 package io.kagami.sim.mirror;
 
-import io.kagami.mirror.core.Flag;
-import io.kagami.mirror.core.Mark;
 import io.kagami.broker.group.core.record.GroupRecord;
 import io.kagami.broker.metadata.core.PartitionImage;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.log.core.GapPadding;
-import io.kagami.mirror.copy.align.core.CopyBack;
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Flag;
 import io.kagami.mirror.core.LastPosition;
+import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
-import io.kagami.mirror.sync.configs.core.ConfigRules;
+import io.kagami.mirror.core.configs.ConfigRules;
+import io.kagami.mirror.core.copy.CopyBack;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.records.RecordBatches;
 import io.kagami.protocol.records.SchemaIds;

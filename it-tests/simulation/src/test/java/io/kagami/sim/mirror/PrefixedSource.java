@@ -1,12 +1,12 @@
 package io.kagami.sim.mirror;
 
-import io.kagami.mirror.core.Mark;
 import io.kagami.broker.metadata.core.TopicImage;
+import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
+import io.kagami.mirror.core.offsets.GroupPosition;
 import io.kagami.protocol.MirrorMessages.Body;
 import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;

@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.offsets.ShareState;
 import io.kagami.mirror.failover.core.ReceiptText;
-import io.kagami.mirror.sync.offsets.core.ShareState;
 import io.kagami.protocol.MirrorMessages;
 import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;

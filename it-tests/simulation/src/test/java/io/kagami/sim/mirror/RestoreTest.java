@@ -1,11 +1,11 @@
 package io.kagami.sim.mirror;
 
-import io.kagami.mirror.core.Mark;
 import static io.kagami.sim.mirror.Operator.errorOf;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.broker.BrokerAccess;
 import io.kagami.broker.bucket.format.PointKey;
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.sync.configs.core.RetentionRules;
+import io.kagami.mirror.core.configs.RetentionRules;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.bucket.SimBucket;

@@ -1,12 +1,12 @@
 package io.kagami.sim.mirror;
 
-import io.kagami.mirror.core.Mark;
 import static io.kagami.sim.mirror.MirrorWorld.MIRROR;
 import static io.kagami.sim.mirror.MirrorWorld.simulate;
 import static io.kagami.sim.mirror.Operator.errorOf;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.sync.configs.core.RetentionRules;
+import io.kagami.mirror.core.configs.RetentionRules;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.status.KeptItem;
 import io.kagami.sim.disk.DiskCall;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.BrokerAccess;
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.offsets.GroupPosition;
 import io.kagami.mirror.move.EmbeddedNode;
 import io.kagami.mirror.move.Move;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import io.kagami.protocol.JsonText;
 import io.kagami.protocol.move.Backlog;
 import io.kagami.protocol.move.Finding;

@@ -8,7 +8,7 @@ import static io.kagami.sim.push.RelayWorld.GROUP;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.push.core.PushProgress;
+import io.kagami.mirror.core.push.PushProgress;
 import io.kagami.protocol.status.PushState;
 import io.kagami.protocol.status.StatusCode;
 import java.util.HashSet;

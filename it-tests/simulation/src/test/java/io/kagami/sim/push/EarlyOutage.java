@@ -5,8 +5,8 @@ import static io.kagami.sim.mirror.TargetWorld.PARTITIONS;
 import static io.kagami.sim.mirror.TargetWorld.TOPIC;
 
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.ports.KeptRange;
-import io.kagami.mirror.push.core.Push;
 import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;

@@ -7,10 +7,10 @@ import static io.kagami.sim.mirror.TargetWorld.refusal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.push.core.Fillers;
-import io.kagami.mirror.push.core.Push;
-import io.kagami.mirror.push.core.Push.Stage;
-import io.kagami.mirror.push.core.PushProgress;
+import io.kagami.mirror.core.push.Fillers;
+import io.kagami.mirror.core.push.Push;
+import io.kagami.mirror.core.push.Push.Stage;
+import io.kagami.mirror.core.push.PushProgress;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.source.Cleaner;
@@ -219,9 +219,11 @@ class FillerTest {
 
     @Test
     void gapsAmongRecordsThatAreTooYoungToCompactGetMarkers() {
-        simulate(1, Map.of("min.compaction.lag.ms", "600000"), world -> assertThat(
-                        codes(ok(world.operator.push(TOPIC, Permit.DRY_RUN, Permit.ACCEPT_MARKERS))))
-                .contains(StatusCode.PUSH_HAS_MARKERS));
+        simulate(
+                1,
+                Map.of("min.compaction.lag.ms", "600000"),
+                world -> assertThat(codes(ok(world.operator.push(TOPIC, Permit.DRY_RUN, Permit.ACCEPT_MARKERS))))
+                        .contains(StatusCode.PUSH_HAS_MARKERS));
     }
 
     /** A sweep up to that gap would remove updates that no cleaner has seen, and that a group may not have read. */

@@ -11,8 +11,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.push.core.Push;
-import io.kagami.mirror.sync.configs.core.RetentionRules;
+import io.kagami.mirror.core.configs.RetentionRules;
+import io.kagami.mirror.core.push.Push;
 import io.kagami.protocol.status.PushState;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.mirror.Applications;
@@ -98,8 +98,10 @@ class HandoverTest {
         world.commitOffsets();
         var handover = world.operator.async(() -> world.operator.handOver(TOPIC, HANDOVER_MS));
         world.writer.writeInBackground(10, 100).join();
-        world.mirror.await("the group's offsets", () -> world.source.groups.committed.get(GROUP).values().stream()
-                .allMatch(commit -> commit.leaderEpoch() == -1));
+        world.mirror.await(
+                "the group's offsets",
+                () -> world.source.groups.committed.get(GROUP).values().stream()
+                        .allMatch(commit -> commit.leaderEpoch() == -1));
         world.writer.writeInBackground(10, 100).join();
         ok(handover.join());
         world.requireHandedOver();

@@ -8,8 +8,8 @@ import static io.kagami.sim.push.RelayWorld.COMMAND_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.push.core.Push;
-import io.kagami.mirror.sync.offsets.core.ShareState.Delivery;
+import io.kagami.mirror.core.offsets.ShareState.Delivery;
+import io.kagami.mirror.core.push.Push;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.StatusCode;

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.BrokerAccess;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.ports.KeptRange;
 import io.kagami.mirror.ports.SavedRanges;
-import io.kagami.mirror.push.core.Push;
 import io.kagami.sim.Seeds;
 import io.kagami.sim.bucket.SimBucket;
 import io.kagami.sim.runtime.Threshold;

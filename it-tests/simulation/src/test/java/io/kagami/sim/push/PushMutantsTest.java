@@ -1,6 +1,6 @@
 package io.kagami.sim.push;
 
-import io.kagami.mirror.push.core.Push;
+import io.kagami.mirror.core.push.Push;
 import io.kagami.sim.mutant.Mutant;
 import io.kagami.sim.mutant.MutantSuite;
 import io.kagami.sim.source.WriteFault;
@@ -49,7 +49,7 @@ class PushMutantsTest extends MutantSuite {
                     Invariant.COMPLETE_HANDOVER,
                     HandoverTest::writeDuringHandover,
                     Mutant.edit(
-                            "mirror/push/core/Push",
+                            "mirror/core/push/Push",
                             "return this == CLOSED || this == RESTORING || this == HANDED_OVER;",
                             "return this == HANDED_OVER;")),
             ofBuffer(
@@ -63,7 +63,7 @@ class PushMutantsTest extends MutantSuite {
                     "a buffer raises the offsets of lagging groups",
                     Invariant.COMPLETE_HANDOVER,
                     Mutant.edit(
-                            "mirror/sync/offsets/core/GroupRules",
+                            "mirror/core/offsets/GroupRules",
                             "Math.min(startOffset, offset), highWatermark",
                             "startOffset, highWatermark")),
             ofBuffer(

@@ -5,7 +5,7 @@ import static io.kagami.sim.mirror.TargetWorld.TOPIC;
 import static io.kagami.sim.push.PushWorld.HANDOVER_MS;
 
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.push.core.Push;
+import io.kagami.mirror.core.push.Push;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
@@ -226,9 +226,12 @@ public final class PushSwarm {
             return;
         }
         outcomes.accept(Outcome.FAILED_PARTITION);
-        reached(Outcome.DETECTED_MISPLACEMENT, world.mayFail.stream().anyMatch(partition -> world.audit(partition)
-                .difference(world.log(partition).end)
-                .isPresent()));
+        reached(
+                Outcome.DETECTED_MISPLACEMENT,
+                world.mayFail.stream()
+                        .anyMatch(partition -> world.audit(partition)
+                                .difference(world.log(partition).end)
+                                .isPresent()));
         MirrorResponse response = world.operator.handOver(TOPIC, 3_000, Permit.FORCE);
         Violation.require(
                 Operator.errorOf(response) != 0 && !world.awaitHandover(),

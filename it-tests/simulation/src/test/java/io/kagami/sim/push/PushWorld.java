@@ -3,8 +3,8 @@ package io.kagami.sim.push;
 import static io.kagami.sim.mirror.Operator.ok;
 
 import io.kagami.mirror.core.PartitionName;
-import io.kagami.mirror.sync.configs.core.MinIsr;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
+import io.kagami.mirror.core.configs.MinIsr;
+import io.kagami.mirror.core.offsets.GroupPosition;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;

@@ -4,7 +4,7 @@ import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.PartitionName;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
+import io.kagami.mirror.core.offsets.GroupPosition;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.sim.Seeds;

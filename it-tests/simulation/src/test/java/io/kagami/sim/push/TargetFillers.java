@@ -1,6 +1,6 @@
 package io.kagami.sim.push;
 
-import io.kagami.mirror.push.core.Push;
+import io.kagami.mirror.core.push.Push;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;

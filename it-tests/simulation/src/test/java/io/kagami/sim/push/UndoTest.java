@@ -10,7 +10,7 @@ import static io.kagami.sim.push.PushWorld.simulate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.sync.configs.core.RetentionRules;
+import io.kagami.mirror.core.configs.RetentionRules;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import org.apache.kafka.common.Uuid;

@@ -2,7 +2,7 @@ package io.kagami.sim.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.ConfigFault;
+import io.kagami.broker.config.ConfigFault;
 import io.kagami.broker.metadata.core.BrokerImage;
 import io.kagami.broker.metadata.core.ReplicationChange;
 import io.kagami.protocol.Causes;

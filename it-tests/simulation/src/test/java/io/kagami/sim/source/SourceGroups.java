@@ -3,7 +3,7 @@ package io.kagami.sim.source;
 import io.kagami.broker.group.core.record.GroupRecord;
 import io.kagami.broker.group.core.record.GroupRecords;
 import io.kagami.mirror.core.PartitionName;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
+import io.kagami.mirror.core.offsets.GroupPosition;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -1,7 +1,7 @@
 package io.kagami.sim.source;
 
 import io.kagami.mirror.core.PartitionName;
-import io.kagami.mirror.sync.offsets.core.ShareState.Delivery;
+import io.kagami.mirror.core.offsets.ShareState.Delivery;
 import io.kagami.protocol.PrivateMessage;
 import java.util.Comparator;
 import java.util.EnumSet;
@@ -203,23 +203,26 @@ public final class SourceShareGroups {
         if (error != Errors.NONE) {
             return response;
         }
-        request.topics().forEach(topic -> response.responses()
-                .add(new AlterShareGroupOffsetsResponseTopic()
-                        .setTopicName(topic.topicName())
-                        .setPartitions(topic.partitions().stream()
-                                .map(row -> {
-                                    boolean exists = source.topics.containsKey(topic.topicName());
-                                    if (exists) {
-                                        State state = state(request.groupId(), topic.topicName(), row.partitionIndex());
-                                        state.start = row.startOffset();
-                                        state.entries.clear();
-                                    }
-                                    return new AlterShareGroupOffsetsResponsePartition()
-                                            .setPartitionIndex(row.partitionIndex())
-                                            .setErrorCode(
-                                                    (exists ? Errors.NONE : Errors.UNKNOWN_TOPIC_OR_PARTITION).code());
-                                })
-                                .toList())));
+        request.topics()
+                .forEach(topic -> response.responses()
+                        .add(new AlterShareGroupOffsetsResponseTopic()
+                                .setTopicName(topic.topicName())
+                                .setPartitions(topic.partitions().stream()
+                                        .map(row -> {
+                                            boolean exists = source.topics.containsKey(topic.topicName());
+                                            if (exists) {
+                                                State state = state(
+                                                        request.groupId(), topic.topicName(), row.partitionIndex());
+                                                state.start = row.startOffset();
+                                                state.entries.clear();
+                                            }
+                                            return new AlterShareGroupOffsetsResponsePartition()
+                                                    .setPartitionIndex(row.partitionIndex())
+                                                    .setErrorCode(
+                                                            (exists ? Errors.NONE : Errors.UNKNOWN_TOPIC_OR_PARTITION)
+                                                                    .code());
+                                        })
+                                        .toList())));
         return response;
     }
 
@@ -271,9 +274,10 @@ public final class SourceShareGroups {
         short error = error(state, row.leaderEpoch());
         if (error == 0) {
             state.start = row.startOffset();
-            row.stateBatches().forEach(batch -> LongStream.rangeClosed(batch.firstOffset(), batch.lastOffset())
-                    .forEach(offset -> state.entries.put(
-                            offset, new Entry(Delivery.of(batch.deliveryState()), batch.deliveryCount()))));
+            row.stateBatches()
+                    .forEach(batch -> LongStream.rangeClosed(batch.firstOffset(), batch.lastOffset())
+                            .forEach(offset -> state.entries.put(
+                                    offset, new Entry(Delivery.of(batch.deliveryState()), batch.deliveryCount()))));
         }
         return new WriteShareGroupStateResponseData()
                 .setResults(List.of(new WriteStateResult()

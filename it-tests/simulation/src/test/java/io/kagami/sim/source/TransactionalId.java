@@ -3,7 +3,7 @@ package io.kagami.sim.source;
 import io.kagami.broker.transaction.core.Txn;
 import io.kagami.broker.transaction.core.TxnPhase;
 import io.kagami.mirror.core.PartitionName;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
+import io.kagami.mirror.core.offsets.GroupPosition;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

@@ -2,7 +2,7 @@ package io.kagami.sim.undo;
 
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.mirror.core.PartitionName;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
+import io.kagami.mirror.core.offsets.GroupPosition;
 import io.kagami.sim.client.ReadCommitted;
 import io.kagami.sim.client.Records;
 import io.kagami.sim.mirror.KeptReader;

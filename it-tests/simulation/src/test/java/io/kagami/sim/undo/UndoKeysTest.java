@@ -8,7 +8,7 @@ import static io.kagami.sim.undo.UndoWorld.SYNCS_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.push.core.KeyHash;
+import io.kagami.mirror.core.push.KeyHash;
 import io.kagami.mirror.push.leader.KeyHashing;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.cut.StopKiller;

@@ -2,7 +2,7 @@ package io.kagami.sim.world;
 
 import io.kagami.broker.Broker;
 import io.kagami.broker.BrokerAccess;
-import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.config.BrokerConfig;
 import io.kagami.broker.metadata.RaftCluster;
 import io.kagami.broker.partition.PartitionTable;
 import io.kagami.broker.storage.repair.Repairs;

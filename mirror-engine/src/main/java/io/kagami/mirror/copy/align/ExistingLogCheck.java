@@ -1,13 +1,13 @@
 package io.kagami.mirror.copy.align;
 
-import io.kagami.mirror.core.Flag;
-import io.kagami.mirror.core.Mark;
 import io.kagami.log.core.Removal.Extent;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.copy.align.DivergenceFinder.Found;
+import io.kagami.mirror.core.Flag;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.LastPosition;
+import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.peer.LeaderCalls;
 import io.kagami.mirror.peer.PartitionLeaders;

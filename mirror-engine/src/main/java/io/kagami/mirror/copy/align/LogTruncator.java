@@ -6,7 +6,7 @@ import io.kagami.log.core.Removal;
 import io.kagami.log.core.Removal.Extent;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.kept.core.FileRules;
+import io.kagami.mirror.core.copy.FileRules;
 import io.kagami.mirror.ports.KeptRange.Purpose;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;

@@ -3,11 +3,11 @@ package io.kagami.mirror.copy.align;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.LeaderContext;
+import io.kagami.mirror.core.push.Push;
+import io.kagami.mirror.core.push.PushProgress;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalPushes;
 import io.kagami.mirror.ports.MirrorPartition;
-import io.kagami.mirror.push.core.Push;
-import io.kagami.mirror.push.core.PushProgress;
 import io.kagami.protocol.status.StatusCode;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.protocol.Errors;

@@ -4,8 +4,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.log.core.Removal;
 import io.kagami.mirror.LeaderContext;
-import io.kagami.mirror.copy.align.core.CopyBack;
 import io.kagami.mirror.copy.align.core.HistoryPrefix;
+import io.kagami.mirror.core.copy.CopyBack;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.ports.LocalCluster.Refused;

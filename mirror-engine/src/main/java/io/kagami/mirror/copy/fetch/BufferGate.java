@@ -1,10 +1,10 @@
 package io.kagami.mirror.copy.fetch;
 
 import io.kagami.mirror.LeaderContext;
+import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.LocalPushes;
-import io.kagami.mirror.push.core.Push;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

@@ -1,9 +1,9 @@
 package io.kagami.mirror.copy.fetch;
 
 import io.kagami.mirror.LeaderContext;
-import io.kagami.mirror.copy.fetch.core.FetchPlan;
-import io.kagami.mirror.copy.fetch.core.FetchSession.Slot;
 import io.kagami.mirror.core.RetryPolicy;
+import io.kagami.mirror.core.copy.FetchPlan;
+import io.kagami.mirror.core.copy.FetchSession.Slot;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceCluster.Leader;

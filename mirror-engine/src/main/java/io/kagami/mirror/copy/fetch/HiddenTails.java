@@ -2,7 +2,7 @@ package io.kagami.mirror.copy.fetch;
 
 import io.kagami.log.core.BatchWalker.Walk;
 import io.kagami.mirror.LeaderContext;
-import io.kagami.mirror.copy.fetch.core.FetchSession.Slot;
+import io.kagami.mirror.core.copy.FetchSession.Slot;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.source.RangeReader;
 import io.kagami.mirror.source.SourceCluster;

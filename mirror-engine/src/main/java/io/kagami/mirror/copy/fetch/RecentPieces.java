@@ -2,7 +2,7 @@ package io.kagami.mirror.copy.fetch;
 
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ControlRecord;
-import io.kagami.mirror.cut.core.PieceScan;
+import io.kagami.mirror.core.cut.PieceScan;
 import java.nio.ByteBuffer;
 
 /**

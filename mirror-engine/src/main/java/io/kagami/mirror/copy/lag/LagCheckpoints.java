@@ -4,8 +4,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.copy.lag.core.LagClock;
-import io.kagami.mirror.copy.lag.core.LagSample;
+import io.kagami.mirror.core.copy.LagClock;
+import io.kagami.mirror.core.copy.LagSample;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LagStore;

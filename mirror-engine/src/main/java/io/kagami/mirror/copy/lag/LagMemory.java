@@ -1,12 +1,12 @@
 package io.kagami.mirror.copy.lag;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.copy.lag.core.LagSample;
 import io.kagami.mirror.copy.lag.core.WriteRhythm;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.Phase;
-import io.kagami.mirror.failover.core.StopFigures;
+import io.kagami.mirror.core.copy.LagSample;
+import io.kagami.mirror.core.failover.StopFigures;
 import io.kagami.mirror.ports.LagStore;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.MirrorPartition;

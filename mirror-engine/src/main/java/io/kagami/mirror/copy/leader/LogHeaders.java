@@ -8,7 +8,7 @@ import io.kagami.log.NotLocalException;
 import io.kagami.log.StorageFault;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ControlRecord;
-import io.kagami.mirror.cut.core.HeaderReader;
+import io.kagami.mirror.core.cut.HeaderReader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicBoolean;

@@ -35,7 +35,7 @@ public final class RemovalCounter {
     /** For all partitions together. Each offset that is not read counts as a record. */
     private long bytesLeft = 256 << 20;
 
-    /** @param configs the effective values of {@link io.kagami.mirror.sync.configs.core.RetentionRules#CLEANING_KEYS} */
+    /** @param configs the effective values of {@link io.kagami.mirror.core.configs.RetentionRules#CLEANING_KEYS} */
     public RemovalCounter(Map<String, String> configs, long nowMs) {
         this.configs = configs;
         this.nowMs = nowMs;

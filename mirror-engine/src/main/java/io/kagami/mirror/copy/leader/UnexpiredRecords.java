@@ -5,7 +5,7 @@ import io.kagami.log.LogView;
 import io.kagami.log.NotLocalException;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.mirror.LeaderContext;
-import io.kagami.mirror.copy.align.core.CopyBack;
+import io.kagami.mirror.core.copy.CopyBack;
 import io.kagami.mirror.status.DeletionCheck.Deletion;
 import io.kagami.mirror.sync.configs.core.SourceRetention;
 import java.nio.ByteBuffer;

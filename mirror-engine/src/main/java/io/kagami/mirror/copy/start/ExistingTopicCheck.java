@@ -1,14 +1,14 @@
 package io.kagami.mirror.copy.start;
 
-import io.kagami.mirror.core.Flag;
-import io.kagami.mirror.core.Mark;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.TopicOrigins;
 import io.kagami.mirror.core.Failure;
+import io.kagami.mirror.core.Flag;
 import io.kagami.mirror.core.KnownCommon;
+import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.operation.RejoinGate;

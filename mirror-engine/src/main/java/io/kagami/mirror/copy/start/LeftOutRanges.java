@@ -2,8 +2,8 @@ package io.kagami.mirror.copy.start;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.copy.start.core.StartOffsets;
 import io.kagami.mirror.core.Lifecycle;
+import io.kagami.mirror.core.copy.StartOffsets;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.status.PartitionStatus;

@@ -4,9 +4,9 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.acls.AclPlan;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.operation.TopicResults;
-import io.kagami.mirror.sync.acls.core.AclPlan;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.acl.AclOwners;
 import java.util.List;

@@ -1,7 +1,5 @@
 package io.kagami.mirror.copy.start;
 
-import io.kagami.mirror.core.Flag;
-import io.kagami.mirror.core.Mark;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -9,6 +7,8 @@ import io.kagami.mirror.TopicOrigins;
 import io.kagami.mirror.copy.start.core.DiscoveredTopics;
 import io.kagami.mirror.core.EpochFence;
 import io.kagami.mirror.core.Failure;
+import io.kagami.mirror.core.Flag;
+import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.StoredOperation;
 import io.kagami.mirror.core.TopicRequest;
@@ -169,8 +169,7 @@ public final class TopicStarter {
     }
 
     /** As {@link #start}, but no name is taken for a pattern. */
-    public CompletableFuture<List<TopicResult>> startNamed(
-            List<String> topics, Set<Flag> permits, Observer observer) {
+    public CompletableFuture<List<TopicResult>> startNamed(List<String> topics, Set<Flag> permits, Observer observer) {
         if (topics.isEmpty()) {
             return completedFuture(List.of());
         }
@@ -540,7 +539,8 @@ public final class TopicStarter {
                 .filter(destination -> permits.stream()
                         .allMatch(permit -> permit == Mark.RESTORE
                                 ? destination.role().isRestoring()
-                                : permit instanceof Permit option && destination.role().permits(option)))
+                                : permit instanceof Permit option
+                                        && destination.role().permits(option)))
                 .isPresent();
     }
 }

@@ -1,14 +1,14 @@
 package io.kagami.mirror.core.role;
 
-import io.kagami.mirror.core.Flag;
-import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Flag;
 import io.kagami.mirror.core.Forwarding;
+import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.core.role.TopicRole.Refill;
 import io.kagami.mirror.core.role.TopicRole.Stop;
 import io.kagami.mirror.core.role.TopicRole.Trigger;
-import io.kagami.mirror.push.core.Push;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;

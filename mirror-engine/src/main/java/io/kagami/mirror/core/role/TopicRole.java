@@ -1,8 +1,8 @@
 package io.kagami.mirror.core.role;
 
+import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Flag;
 import io.kagami.mirror.core.Mark;
-import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
 import java.util.Optional;
 import java.util.Set;

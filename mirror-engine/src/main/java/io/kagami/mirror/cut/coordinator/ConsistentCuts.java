@@ -2,8 +2,8 @@ package io.kagami.mirror.cut.coordinator;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.cut.core.GroupRows;
-import io.kagami.mirror.cut.core.PartitionCut;
+import io.kagami.mirror.core.cut.GroupRows;
+import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;

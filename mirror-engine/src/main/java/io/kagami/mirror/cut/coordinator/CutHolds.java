@@ -2,8 +2,8 @@ package io.kagami.mirror.cut.coordinator;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.PartitionName;
-import io.kagami.mirror.cut.core.CutHold;
-import io.kagami.mirror.cut.core.PartitionCut;
+import io.kagami.mirror.core.cut.CutHold;
+import io.kagami.mirror.core.cut.PartitionCut;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.kagami.mirror.cut.coordinator;
 
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.cut.core.CutHold;
-import io.kagami.mirror.cut.core.CutPlan;
+import io.kagami.mirror.core.cut.CutHold;
+import io.kagami.mirror.core.cut.CutPlan;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.LossText;

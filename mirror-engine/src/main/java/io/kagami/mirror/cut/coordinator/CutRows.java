@@ -1,14 +1,14 @@
 package io.kagami.mirror.cut.coordinator;
 
 import io.kagami.mirror.core.Cuts;
+import io.kagami.mirror.core.cut.GroupOffsets;
+import io.kagami.mirror.core.cut.PartitionCut;
+import io.kagami.mirror.core.offsets.GroupPosition;
 import io.kagami.mirror.cut.coordinator.core.Bookmark;
-import io.kagami.mirror.cut.core.GroupOffsets;
-import io.kagami.mirror.cut.core.PartitionCut;
 import io.kagami.mirror.cut.core.TopicStanding;
 import io.kagami.mirror.cut.core.TopicStanding.Place;
 import io.kagami.mirror.ports.FailoverStore;
 import io.kagami.mirror.sync.covered.RowCodec;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;

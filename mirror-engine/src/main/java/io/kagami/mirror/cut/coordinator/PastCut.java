@@ -1,7 +1,7 @@
 package io.kagami.mirror.cut.coordinator;
 
-import io.kagami.mirror.cut.core.GroupOffsets;
-import io.kagami.mirror.cut.core.PartitionCut;
+import io.kagami.mirror.core.cut.GroupOffsets;
+import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.cut.core.TopicStanding;
 import java.nio.ByteBuffer;
 import java.util.List;

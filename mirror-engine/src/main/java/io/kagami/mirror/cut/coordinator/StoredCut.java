@@ -2,15 +2,15 @@ package io.kagami.mirror.cut.coordinator;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.cut.GroupOffsets;
+import io.kagami.mirror.core.cut.GroupRows;
+import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.core.packed.GroupTopic;
 import io.kagami.mirror.cut.coordinator.CutRows.Header;
 import io.kagami.mirror.cut.coordinator.CutRows.TopicCut;
 import io.kagami.mirror.cut.coordinator.core.Bookmark;
 import io.kagami.mirror.cut.coordinator.core.NeededInput;
 import io.kagami.mirror.cut.coordinator.core.ProvenCut;
-import io.kagami.mirror.cut.core.GroupOffsets;
-import io.kagami.mirror.cut.core.GroupRows;
-import io.kagami.mirror.cut.core.PartitionCut;
 import io.kagami.mirror.cut.core.TopicStanding;
 import io.kagami.mirror.cut.core.TopicStanding.Place;
 import io.kagami.mirror.loop.Flow;

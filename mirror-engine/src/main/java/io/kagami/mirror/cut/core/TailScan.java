@@ -2,6 +2,12 @@ package io.kagami.mirror.cut.core;
 
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ControlRecord;
+import io.kagami.mirror.core.cut.CutPlan;
+import io.kagami.mirror.core.cut.HeaderReader;
+import io.kagami.mirror.core.cut.PartitionCut;
+import io.kagami.mirror.core.cut.Piece;
+import io.kagami.mirror.core.cut.PieceScan;
+import io.kagami.mirror.core.cut.WriteTimes;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -6,9 +6,9 @@ import io.kagami.log.core.Removal;
 import io.kagami.log.core.Removal.Reason;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.copy.align.core.CopyBack;
 import io.kagami.mirror.copy.leader.LedPartition;
 import io.kagami.mirror.core.LastPosition;
+import io.kagami.mirror.core.copy.CopyBack;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalPartitions.Position;
@@ -93,12 +93,13 @@ final class HandoverRestore {
     CompletionStage<LastPosition> after(CompletionStage<LastPosition> stored) {
         return retained.copyBack(id).isEmpty()
                 ? stored
-                : flow.on(stored).thenCompose(position -> retained.pending(id)
-                        .map(copy -> restore(copy, position.stopId()))
-                        .orElse(completedFuture(null))
-                        .thenApply(restored -> retained.copyBack(id)
-                                .map(copy -> copy.extend(position))
-                                .orElse(position)));
+                : flow.on(stored)
+                        .thenCompose(position -> retained.pending(id)
+                                .map(copy -> restore(copy, position.stopId()))
+                                .orElse(completedFuture(null))
+                                .thenApply(restored -> retained.copyBack(id)
+                                        .map(copy -> copy.extend(position))
+                                        .orElse(position)));
     }
 
     private CompletableFuture<Void> restore(CopyBack copy, long stopId) {

@@ -3,7 +3,7 @@ package io.kagami.mirror.failover.leader;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.copy.fetch.PartitionFetch;
 import io.kagami.mirror.core.PartitionState;
-import io.kagami.mirror.failover.core.StopFigures;
+import io.kagami.mirror.core.failover.StopFigures;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.source.SourceCluster;

@@ -4,10 +4,10 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.copy.align.core.CopyBack;
 import io.kagami.mirror.copy.leader.LedPartition;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.Lifecycle;
+import io.kagami.mirror.core.copy.CopyBack;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;

@@ -1,10 +1,10 @@
 package io.kagami.mirror.failover.restore;
 
-import io.kagami.mirror.core.Flag;
-import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.copy.start.TopicStarter;
+import io.kagami.mirror.core.Flag;
+import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.StopRequest;
 import io.kagami.mirror.core.TopicRequest;

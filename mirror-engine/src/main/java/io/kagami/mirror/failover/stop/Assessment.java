@@ -1,7 +1,7 @@
 package io.kagami.mirror.failover.stop;
 
+import io.kagami.mirror.core.cut.CutPlan;
 import io.kagami.mirror.cut.coordinator.CutReview;
-import io.kagami.mirror.cut.core.CutPlan;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.protocol.status.Notice;
 import java.util.List;

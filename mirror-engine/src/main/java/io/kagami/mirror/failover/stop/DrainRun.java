@@ -3,7 +3,7 @@ package io.kagami.mirror.failover.stop;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.copy.start.Discovery;
-import io.kagami.mirror.failover.core.Drain;
+import io.kagami.mirror.core.failover.Drain;
 import io.kagami.mirror.failover.stop.core.DrainRound;
 import io.kagami.mirror.failover.stop.core.DrainState;
 import io.kagami.mirror.failover.stop.core.DrainState.Step;

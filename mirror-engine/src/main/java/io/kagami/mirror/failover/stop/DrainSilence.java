@@ -2,7 +2,7 @@ package io.kagami.mirror.failover.stop;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.failover.core.Drain;
+import io.kagami.mirror.core.failover.Drain;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.source.EndOffsets.End;
 import io.kagami.mirror.source.SourceCluster;

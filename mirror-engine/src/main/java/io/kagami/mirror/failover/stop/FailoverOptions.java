@@ -1,13 +1,12 @@
 package io.kagami.mirror.failover.stop;
 
-import java.util.LinkedHashSet;
 import io.kagami.mirror.core.Flag;
 import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.failover.core.FailoverChoice;
+import io.kagami.mirror.core.failover.FailoverChoice;
 import io.kagami.mirror.sync.moves.GroupsAtStop;
-import java.util.EnumSet;
+import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.stream.Collectors;
 

@@ -2,7 +2,7 @@ package io.kagami.mirror.failover.stop;
 
 import io.kagami.mirror.core.Flag;
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.failover.core.OffsetGap;
+import io.kagami.mirror.core.failover.OffsetGap;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.PushCost;
 import io.kagami.protocol.status.StatusCode;

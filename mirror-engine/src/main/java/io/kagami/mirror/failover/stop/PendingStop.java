@@ -1,10 +1,9 @@
 package io.kagami.mirror.failover.stop;
 
-import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.copy.start.MissingTopics;
-import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.StopRequest;
 import io.kagami.mirror.core.StoredOperation;

@@ -5,7 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.OffsetRules.EpochAnswer;
-import io.kagami.mirror.failover.core.StopFigures;
+import io.kagami.mirror.core.failover.StopFigures;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.MirrorPartition;
@@ -51,9 +51,13 @@ final class SourceEndLookup {
                         .map(part -> part.id().topic())
                         .distinct()
                         .toList()),
-                metadata -> mirror.flow().each(unknown, unknown.size(), part -> findOne(
-                                byName.get(part.id().topic()), part)
-                        .thenAccept(figures -> figures.ifPresent(known -> found.put(part.id(), known)))),
+                metadata -> mirror.flow()
+                        .each(
+                                unknown,
+                                unknown.size(),
+                                part -> findOne(byName.get(part.id().topic()), part)
+                                        .thenAccept(
+                                                figures -> figures.ifPresent(known -> found.put(part.id(), known)))),
                 failure -> completedFuture(List.of()));
         return mirror.flow().within(WAIT_MS, all, List.of()).thenApply(done -> Map.copyOf(found));
     }

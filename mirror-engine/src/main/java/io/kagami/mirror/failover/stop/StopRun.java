@@ -1,11 +1,10 @@
 package io.kagami.mirror.failover.stop;
 
-import io.kagami.mirror.core.Flag;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.copy.start.Discovery;
 import io.kagami.mirror.core.Desired;
-import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.Flag;
 import io.kagami.mirror.cut.coordinator.CutReview;
 import io.kagami.mirror.failover.stop.core.StopRules;
 import io.kagami.mirror.failover.stop.core.StopState;

@@ -1,7 +1,7 @@
 package io.kagami.mirror.failover.stop;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.failover.core.OffsetGap;
+import io.kagami.mirror.core.failover.OffsetGap;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.FailoverStore.Table;

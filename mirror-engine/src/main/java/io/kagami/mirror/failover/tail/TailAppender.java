@@ -4,6 +4,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.Failpoint;
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.push.KeyPlacement;
+import io.kagami.mirror.core.push.SavedTarget.Range;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.operation.StoredRows;
@@ -16,8 +18,6 @@ import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.ports.TopicCopy;
-import io.kagami.mirror.push.core.KeyPlacement;
-import io.kagami.mirror.push.core.SavedTarget.Range;
 import io.kagami.mirror.sync.covered.RowCodec;
 import java.nio.ByteBuffer;
 import java.util.HashSet;

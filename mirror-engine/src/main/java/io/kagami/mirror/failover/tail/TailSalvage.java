@@ -1,13 +1,15 @@
 package io.kagami.mirror.failover.tail;
 
-import io.kagami.mirror.core.Flag;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.Failpoint;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Flag;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicRequest;
+import io.kagami.mirror.core.push.KeyPlacement;
+import io.kagami.mirror.core.push.SavedTarget.Range;
 import io.kagami.mirror.failover.stop.RegistryNotices;
 import io.kagami.mirror.failover.tail.Tails.Reading;
 import io.kagami.mirror.loop.Flow;
@@ -21,8 +23,6 @@ import io.kagami.mirror.peer.PushCalls.Transactions;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorPartition;
-import io.kagami.mirror.push.core.KeyPlacement;
-import io.kagami.mirror.push.core.SavedTarget.Range;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.status.Notice;
@@ -382,8 +382,7 @@ public final class TailSalvage {
         return StatusCode.TAIL_NOT_SAVED.of("reason", Texts.reason(failure));
     }
 
-    private TopicResult result(
-            LocalTopic topic, List<Progress> partitions, Set<Flag> options, List<Notice> warnings) {
+    private TopicResult result(LocalTopic topic, List<Progress> partitions, Set<Flag> options, List<Notice> warnings) {
         Map<String, List<Integer>> failed = IntStream.range(0, partitions.size())
                 .filter(number -> partitions.get(number).problem() != null)
                 .boxed()

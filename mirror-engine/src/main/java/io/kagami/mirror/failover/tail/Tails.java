@@ -1,6 +1,7 @@
 package io.kagami.mirror.failover.tail;
 
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.failover.stop.Receipts;
 import io.kagami.mirror.peer.MirrorPeers;
 import io.kagami.mirror.peer.PushCalls.TailRange;
@@ -8,7 +9,6 @@ import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.ports.MirrorPartition;
-import io.kagami.mirror.push.core.Push;
 import io.kagami.mirror.source.EndOffsets;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceKey;

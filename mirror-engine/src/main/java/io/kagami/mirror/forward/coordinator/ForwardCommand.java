@@ -1,10 +1,10 @@
 package io.kagami.mirror.forward.coordinator;
 
-import io.kagami.mirror.core.Flag;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Flag;
 import io.kagami.mirror.core.Forwarding.Stage;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;

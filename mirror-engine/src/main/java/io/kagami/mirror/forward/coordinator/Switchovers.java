@@ -3,7 +3,7 @@ package io.kagami.mirror.forward.coordinator;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Forwarding.Stage;
-import io.kagami.mirror.failover.core.Drain;
+import io.kagami.mirror.core.failover.Drain;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.operation.Operation;
 import io.kagami.mirror.peer.PartitionLeaders;

@@ -5,7 +5,7 @@ import io.kagami.log.core.ProducerAlias;
 import io.kagami.log.core.ProducerEntry;
 import io.kagami.log.core.ProducerIdRange;
 import io.kagami.mirror.LeaderContext;
-import io.kagami.mirror.failover.core.Drain;
+import io.kagami.mirror.core.failover.Drain;
 import io.kagami.mirror.ports.ClientWrite;
 import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -259,8 +259,11 @@ final class PartitionForward {
         cancelWake.run();
         cancelWake = returning.isEmpty()
                 ? () -> {}
-                : mirror.local().onCommit(id, returning.peek().lastOffset(), () -> mirror.executor()
-                        .post(this::acknowledge));
+                : mirror.local()
+                        .onCommit(
+                                id,
+                                returning.peek().lastOffset(),
+                                () -> mirror.executor().post(this::acknowledge));
     }
 
     private void acknowledge() {

@@ -2,13 +2,13 @@ package io.kagami.mirror.push.coordinator;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.kagami.mirror.core.configs.Offloading;
+import io.kagami.mirror.core.push.PushConfigs;
+import io.kagami.mirror.core.push.TargetConfigs;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.push.coordinator.TargetTopics.Template;
 import io.kagami.mirror.push.coordinator.TargetTopics.Topic;
 import io.kagami.mirror.push.core.ConfigChanges;
-import io.kagami.mirror.push.core.PushConfigs;
-import io.kagami.mirror.push.core.TargetConfigs;
-import io.kagami.mirror.sync.configs.core.Offloading;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import java.util.Map;

@@ -1,19 +1,19 @@
 package io.kagami.mirror.push.coordinator;
 
-import io.kagami.mirror.core.Mark;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.push.Push;
+import io.kagami.mirror.core.push.TargetConfigs;
 import io.kagami.mirror.core.role.Command;
 import io.kagami.mirror.core.role.Verdict;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.operation.Operation;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
-import io.kagami.mirror.push.core.Push;
-import io.kagami.mirror.push.core.TargetConfigs;
 import io.kagami.mirror.status.PushStatus;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.MirrorMessages.TopicResult;

@@ -2,6 +2,8 @@ package io.kagami.mirror.push.coordinator;
 
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.StoredOperation;
+import io.kagami.mirror.core.offsets.SyncedOffset;
+import io.kagami.mirror.core.push.PushProgress;
 import io.kagami.mirror.failover.core.ReceiptGroups;
 import io.kagami.mirror.failover.stop.core.ReceiptDraft;
 import io.kagami.mirror.loop.Flow;
@@ -12,8 +14,6 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.ports.RetainedRecords.Range;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.push.coordinator.core.HandoverState;
-import io.kagami.mirror.push.core.PushProgress;
-import io.kagami.mirror.sync.offsets.core.SyncedOffset;
 import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.MirrorOperation;
 import io.kagami.protocol.status.Notice;

@@ -1,20 +1,20 @@
 package io.kagami.mirror.push.coordinator;
 
-import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.configs.DestinationConfigs;
+import io.kagami.mirror.core.configs.RetentionRules;
+import io.kagami.mirror.core.push.FinalConfigs;
+import io.kagami.mirror.core.push.TargetConfigs;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.operation.Operation;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.ports.MirrorPartition;
-import io.kagami.mirror.push.core.FinalConfigs;
-import io.kagami.mirror.push.core.TargetConfigs;
 import io.kagami.mirror.source.SourceSizes;
 import io.kagami.mirror.status.PushStatus;
-import io.kagami.mirror.sync.configs.core.DestinationConfigs;
-import io.kagami.mirror.sync.configs.core.RetentionRules;
 import io.kagami.mirror.sync.configs.core.SourcePolicy;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;

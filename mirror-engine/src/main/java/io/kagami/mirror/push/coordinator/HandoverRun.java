@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.push.Push.Stage;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.operation.Operation;
 import io.kagami.mirror.operation.Runner;
@@ -11,7 +12,6 @@ import io.kagami.mirror.operation.Steps;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.push.coordinator.core.HandoverState;
 import io.kagami.mirror.push.coordinator.core.HandoverState.Step;
-import io.kagami.mirror.push.core.Push.Stage;
 import io.kagami.mirror.status.PushStatus;
 import io.kagami.protocol.status.MirrorOperation.State;
 import io.kagami.protocol.status.Notice;

@@ -1,13 +1,13 @@
 package io.kagami.mirror.push.coordinator;
 
+import io.kagami.mirror.core.configs.DestinationConfigs;
+import io.kagami.mirror.core.configs.MinIsr;
+import io.kagami.mirror.core.configs.RetentionRules;
+import io.kagami.mirror.core.push.FinalConfigs;
+import io.kagami.mirror.core.push.TargetConfigs;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.push.coordinator.TargetTopics.Template;
 import io.kagami.mirror.push.coordinator.TargetTopics.Topic;
-import io.kagami.mirror.push.core.FinalConfigs;
-import io.kagami.mirror.push.core.TargetConfigs;
-import io.kagami.mirror.sync.configs.core.DestinationConfigs;
-import io.kagami.mirror.sync.configs.core.MinIsr;
-import io.kagami.mirror.sync.configs.core.RetentionRules;
 import io.kagami.mirror.sync.configs.core.SourceReplicas;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;

@@ -1,13 +1,17 @@
 package io.kagami.mirror.push.coordinator;
 
-import io.kagami.mirror.core.Mark;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.StoredOperation;
 import io.kagami.mirror.core.TopicRequest;
+import io.kagami.mirror.core.push.Push;
+import io.kagami.mirror.core.push.PushProgress;
+import io.kagami.mirror.core.push.SavedTarget;
+import io.kagami.mirror.core.push.TargetMemory;
 import io.kagami.mirror.core.role.Command;
 import io.kagami.mirror.core.role.TopicRole;
 import io.kagami.mirror.core.role.Verdict;
@@ -17,10 +21,6 @@ import io.kagami.mirror.operation.Operation;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
-import io.kagami.mirror.push.core.Push;
-import io.kagami.mirror.push.core.PushProgress;
-import io.kagami.mirror.push.core.SavedTarget;
-import io.kagami.mirror.push.core.TargetMemory;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.status.MirrorOperation.State;

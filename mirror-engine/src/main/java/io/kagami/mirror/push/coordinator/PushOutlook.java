@@ -1,7 +1,7 @@
 package io.kagami.mirror.push.coordinator;
 
+import io.kagami.mirror.core.push.FinalConfigs;
 import io.kagami.mirror.peer.PushCalls;
-import io.kagami.mirror.push.core.FinalConfigs;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.Traces;

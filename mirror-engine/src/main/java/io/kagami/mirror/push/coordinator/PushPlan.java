@@ -1,15 +1,15 @@
 package io.kagami.mirror.push.coordinator;
 
+import io.kagami.mirror.core.push.FinalConfigs;
+import io.kagami.mirror.core.push.Push;
+import io.kagami.mirror.core.push.PushConfigs;
+import io.kagami.mirror.core.push.PushProgress;
+import io.kagami.mirror.core.push.TargetConfigs;
+import io.kagami.mirror.core.push.TargetMemory.GroupPartition;
+import io.kagami.mirror.core.push.TargetMemory.SeenOffset;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.push.coordinator.TargetReaders.Readers;
 import io.kagami.mirror.push.core.ConfigDiff;
-import io.kagami.mirror.push.core.FinalConfigs;
-import io.kagami.mirror.push.core.Push;
-import io.kagami.mirror.push.core.PushConfigs;
-import io.kagami.mirror.push.core.PushProgress;
-import io.kagami.mirror.push.core.TargetConfigs;
-import io.kagami.mirror.push.core.TargetMemory.GroupPartition;
-import io.kagami.mirror.push.core.TargetMemory.SeenOffset;
 import io.kagami.mirror.source.TargetClient;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.status.Notice;

@@ -2,6 +2,11 @@ package io.kagami.mirror.push.coordinator;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.kagami.mirror.core.push.Push;
+import io.kagami.mirror.core.push.TargetConfigs;
+import io.kagami.mirror.core.push.TargetMemory.GroupPartition;
+import io.kagami.mirror.core.push.TargetMemory.Recreation;
+import io.kagami.mirror.core.push.TargetMemory.SavedOffset;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.peer.PushCalls;
@@ -15,11 +20,6 @@ import io.kagami.mirror.push.coordinator.TargetContents.Unread;
 import io.kagami.mirror.push.coordinator.TargetReaders.Readers;
 import io.kagami.mirror.push.coordinator.TargetTopics.Template;
 import io.kagami.mirror.push.coordinator.TargetTopics.Topic;
-import io.kagami.mirror.push.core.Push;
-import io.kagami.mirror.push.core.TargetConfigs;
-import io.kagami.mirror.push.core.TargetMemory.GroupPartition;
-import io.kagami.mirror.push.core.TargetMemory.Recreation;
-import io.kagami.mirror.push.core.TargetMemory.SavedOffset;
 import io.kagami.mirror.status.TargetLog;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.client.admin.MetadataCalls;

@@ -1,12 +1,13 @@
 package io.kagami.mirror.push.coordinator;
 
-import io.kagami.mirror.core.Mark;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.core.TopicRequest;
+import io.kagami.mirror.core.push.Push;
+import io.kagami.mirror.core.push.SavedTarget;
 import io.kagami.mirror.core.role.Command;
 import io.kagami.mirror.core.role.Verdict;
 import io.kagami.mirror.failover.tail.Tails;
@@ -18,8 +19,6 @@ import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.ports.LocalPushes.StageChange;
 import io.kagami.mirror.ports.MirrorPartition;
-import io.kagami.mirror.push.core.Push;
-import io.kagami.mirror.push.core.SavedTarget;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.TargetClient;
 import io.kagami.mirror.source.TargetGroups;

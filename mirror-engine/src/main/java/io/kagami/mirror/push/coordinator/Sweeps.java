@@ -1,12 +1,12 @@
 package io.kagami.mirror.push.coordinator;
 
+import io.kagami.mirror.core.push.Push;
+import io.kagami.mirror.core.push.Push.Stage;
+import io.kagami.mirror.core.push.PushConfigs;
+import io.kagami.mirror.core.push.PushProgress;
+import io.kagami.mirror.core.push.TargetConfigs;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
-import io.kagami.mirror.push.core.Push;
-import io.kagami.mirror.push.core.Push.Stage;
-import io.kagami.mirror.push.core.PushConfigs;
-import io.kagami.mirror.push.core.PushProgress;
-import io.kagami.mirror.push.core.TargetConfigs;
 import io.kagami.mirror.source.TargetReplicas;
 import io.kagami.mirror.status.PushStatus;
 import java.util.HashMap;

@@ -1,15 +1,15 @@
 package io.kagami.mirror.push.coordinator;
 
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.acls.AclScope;
+import io.kagami.mirror.core.acls.DestinationAcls;
+import io.kagami.mirror.core.acls.SourceAcls;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalAcls;
 import io.kagami.mirror.push.coordinator.TargetTopics.Topic;
 import io.kagami.mirror.source.SourceSecurity;
 import io.kagami.mirror.sync.acls.core.AccessComparison;
-import io.kagami.mirror.sync.acls.core.AclScope;
-import io.kagami.mirror.sync.acls.core.DestinationAcls;
-import io.kagami.mirror.sync.acls.core.SourceAcls;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclDecision;
 import io.kagami.protocol.acl.AclIndex;

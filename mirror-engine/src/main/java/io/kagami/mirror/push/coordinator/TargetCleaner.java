@@ -3,8 +3,8 @@ package io.kagami.mirror.push.coordinator;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.core.Feature;
-import io.kagami.mirror.push.core.PushConfigs;
-import io.kagami.mirror.push.core.TargetConfigs;
+import io.kagami.mirror.core.push.PushConfigs;
+import io.kagami.mirror.core.push.TargetConfigs;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.platform.Tasks;
 import java.util.List;

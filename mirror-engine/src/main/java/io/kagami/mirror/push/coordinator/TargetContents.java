@@ -1,7 +1,7 @@
 package io.kagami.mirror.push.coordinator;
 
+import io.kagami.mirror.core.push.TargetConfigs;
 import io.kagami.mirror.push.coordinator.TargetTopics.Template;
-import io.kagami.mirror.push.core.TargetConfigs;
 import io.kagami.mirror.status.TargetLog;
 import io.kagami.protocol.status.Notice;
 import java.util.List;

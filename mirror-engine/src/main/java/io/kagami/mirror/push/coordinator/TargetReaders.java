@@ -4,11 +4,11 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.core.push.TargetMemory.GroupPartition;
+import io.kagami.mirror.core.push.TargetMemory.SavedOffset;
 import io.kagami.mirror.loop.Batcher;
 import io.kagami.mirror.loop.Pending;
 import io.kagami.mirror.ports.LocalCluster.Refused;
-import io.kagami.mirror.push.core.TargetMemory.GroupPartition;
-import io.kagami.mirror.push.core.TargetMemory.SavedOffset;
 import io.kagami.mirror.source.SourceGroups;
 import io.kagami.mirror.source.SourceMembers;
 import io.kagami.mirror.source.SourceMembers.Members;

@@ -1,6 +1,7 @@
 package io.kagami.mirror.push.coordinator;
 
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.push.SavedTarget;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.peer.PushCalls;
@@ -8,7 +9,6 @@ import io.kagami.mirror.peer.PushCalls.BackupStep;
 import io.kagami.mirror.peer.PushCalls.SalvageStep;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.MirrorPartition;
-import io.kagami.mirror.push.core.SavedTarget;
 import io.kagami.mirror.status.TargetLog;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;

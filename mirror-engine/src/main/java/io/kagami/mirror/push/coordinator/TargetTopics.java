@@ -2,8 +2,8 @@ package io.kagami.mirror.push.coordinator;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.kagami.mirror.core.push.TargetConfigs;
 import io.kagami.mirror.loop.Halt;
-import io.kagami.mirror.push.core.TargetConfigs;
 import io.kagami.mirror.source.TargetClient;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.client.admin.ConfigCalls;

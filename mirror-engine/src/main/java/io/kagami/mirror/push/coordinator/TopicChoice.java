@@ -1,11 +1,11 @@
 package io.kagami.mirror.push.coordinator;
 
+import io.kagami.mirror.core.push.TargetConfigs;
 import io.kagami.mirror.peer.PushCalls.Survey;
 import io.kagami.mirror.push.coordinator.TargetContents.Absent;
 import io.kagami.mirror.push.coordinator.TargetContents.Present;
 import io.kagami.mirror.push.coordinator.TargetContents.Unread;
 import io.kagami.mirror.push.coordinator.TargetTopics.Template;
-import io.kagami.mirror.push.core.TargetConfigs;
 import io.kagami.mirror.status.TargetLog;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.Reason;

@@ -1,8 +1,10 @@
 package io.kagami.mirror.push.core;
 
-import static io.kagami.mirror.push.core.TargetConfigs.canonical;
+import static io.kagami.mirror.core.push.TargetConfigs.canonical;
 
-import io.kagami.mirror.sync.configs.core.Offloading;
+import io.kagami.mirror.core.configs.Offloading;
+import io.kagami.mirror.core.push.PushConfigs;
+import io.kagami.mirror.core.push.TargetConfigs;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -14,7 +16,7 @@ import java.util.stream.Stream;
 /**
  * Takes the target's topic from the configs of a push to its original or its final ones. An override that somebody else has set meanwhile stays.
  *
- * @param remembered see {@link TargetMemory#carriedOver}
+ * @param remembered see {@code TargetMemory.carriedOver}
  */
 public record ConfigChanges(PushConfigs push, List<String> remembered) {
     private TargetConfigs original() {

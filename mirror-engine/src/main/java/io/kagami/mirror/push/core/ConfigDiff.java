@@ -1,16 +1,18 @@
 package io.kagami.mirror.push.core;
 
-import static io.kagami.mirror.push.core.TargetConfigs.SEGMENT_BYTES;
-import static io.kagami.mirror.push.core.TargetConfigs.TIMESTAMP_AFTER;
-import static io.kagami.mirror.push.core.TargetConfigs.TIMESTAMP_BEFORE;
-import static io.kagami.mirror.push.core.TargetConfigs.TIMESTAMP_DIFFERENCE;
+import static io.kagami.mirror.core.push.TargetConfigs.SEGMENT_BYTES;
+import static io.kagami.mirror.core.push.TargetConfigs.TIMESTAMP_AFTER;
+import static io.kagami.mirror.core.push.TargetConfigs.TIMESTAMP_BEFORE;
+import static io.kagami.mirror.core.push.TargetConfigs.TIMESTAMP_DIFFERENCE;
 
-import io.kagami.mirror.sync.configs.core.DestinationConfigs;
-import io.kagami.mirror.sync.configs.core.EffectiveConfigs;
-import io.kagami.mirror.sync.configs.core.MinIsr;
-import io.kagami.mirror.sync.configs.core.Offloading;
-import io.kagami.mirror.sync.configs.core.RetentionRules;
-import io.kagami.mirror.sync.configs.core.UnsyncedConfigs;
+import io.kagami.mirror.core.configs.DestinationConfigs;
+import io.kagami.mirror.core.configs.EffectiveConfigs;
+import io.kagami.mirror.core.configs.MinIsr;
+import io.kagami.mirror.core.configs.Offloading;
+import io.kagami.mirror.core.configs.RetentionRules;
+import io.kagami.mirror.core.configs.UnsyncedConfigs;
+import io.kagami.mirror.core.push.FinalConfigs;
+import io.kagami.mirror.core.push.TargetConfigs;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;

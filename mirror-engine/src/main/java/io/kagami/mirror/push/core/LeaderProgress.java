@@ -1,5 +1,6 @@
 package io.kagami.mirror.push.core;
 
+import io.kagami.mirror.core.push.PushProgress;
 import io.kagami.protocol.status.Traces;
 
 /**

@@ -1,7 +1,7 @@
 package io.kagami.mirror.push.leader;
 
 import io.kagami.log.core.BatchHeader;
-import io.kagami.mirror.push.core.PushConfigs;
+import io.kagami.mirror.core.push.PushConfigs;
 import io.kagami.protocol.records.BatchView;
 
 /**

@@ -1,7 +1,7 @@
 package io.kagami.mirror.push.leader;
 
+import io.kagami.mirror.core.push.PushProgress;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
-import io.kagami.mirror.push.core.PushProgress;
 import io.kagami.protocol.status.PushCost;
 import java.util.LongSummaryStatistics;
 

@@ -2,13 +2,13 @@ package io.kagami.mirror.push.leader;
 
 import io.kagami.log.LogReader;
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.configs.DestinationConfigs;
+import io.kagami.mirror.core.push.PushProgress;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.push.core.Divergence;
-import io.kagami.mirror.push.core.PushProgress;
 import io.kagami.mirror.status.TargetLog;
-import io.kagami.mirror.sync.configs.core.DestinationConfigs;
 import io.kagami.protocol.status.StatusCode;
 import java.util.Optional;
 

@@ -1,6 +1,6 @@
 package io.kagami.mirror.push.leader;
 
-import io.kagami.mirror.push.core.KeyHash;
+import io.kagami.mirror.core.push.KeyHash;
 import java.util.zip.CRC32;
 import org.apache.kafka.common.utils.Utils;
 

@@ -1,13 +1,13 @@
 package io.kagami.mirror.push.leader;
 
+import io.kagami.mirror.core.push.KeyHash;
+import io.kagami.mirror.core.push.KeySurvey;
+import io.kagami.mirror.core.push.KeySurvey.NewKey;
+import io.kagami.mirror.core.push.KeySurvey.OldKey;
+import io.kagami.mirror.core.push.KeySurvey.OldKeys;
 import io.kagami.mirror.peer.PushCalls.NewKeyStep;
 import io.kagami.mirror.peer.PushCalls.OldKeyStep;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
-import io.kagami.mirror.push.core.KeyHash;
-import io.kagami.mirror.push.core.KeySurvey;
-import io.kagami.mirror.push.core.KeySurvey.NewKey;
-import io.kagami.mirror.push.core.KeySurvey.OldKey;
-import io.kagami.mirror.push.core.KeySurvey.OldKeys;
 import io.kagami.protocol.records.BatchView;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -2,16 +2,16 @@ package io.kagami.mirror.push.leader;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.kagami.mirror.core.push.Fillers;
+import io.kagami.mirror.core.push.Fillers.Proof;
+import io.kagami.mirror.core.push.Fillers.Range;
+import io.kagami.mirror.core.push.FinalConfigs;
+import io.kagami.mirror.core.push.Push;
+import io.kagami.mirror.core.push.PushConfigs;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.push.core.Divergence;
-import io.kagami.mirror.push.core.Fillers;
-import io.kagami.mirror.push.core.Fillers.Proof;
-import io.kagami.mirror.push.core.Fillers.Range;
-import io.kagami.mirror.push.core.FinalConfigs;
-import io.kagami.mirror.push.core.Push;
-import io.kagami.mirror.push.core.PushConfigs;
 import io.kagami.mirror.source.SourceKey;
 import io.kagami.mirror.source.TargetReplicas;
 import io.kagami.mirror.status.TargetLog;

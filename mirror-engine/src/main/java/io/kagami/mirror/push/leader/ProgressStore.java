@@ -2,10 +2,10 @@ package io.kagami.mirror.push.leader;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.kagami.mirror.core.push.Push;
+import io.kagami.mirror.core.push.PushProgress;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorPartition;
-import io.kagami.mirror.push.core.Push;
-import io.kagami.mirror.push.core.PushProgress;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.protocol.Errors;
 

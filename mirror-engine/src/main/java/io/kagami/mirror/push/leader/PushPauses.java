@@ -1,8 +1,8 @@
 package io.kagami.mirror.push.leader;
 
 import io.kagami.mirror.core.RetryPolicy;
+import io.kagami.mirror.core.push.PushProgress;
 import io.kagami.mirror.loop.MirrorExecutor;
-import io.kagami.mirror.push.core.PushProgress;
 
 /**
  * Why a pushed partition must wait before its next round: a write without a response can still land on the target, or the last attempt has just failed.

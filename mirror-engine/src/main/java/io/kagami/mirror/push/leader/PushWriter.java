@@ -2,11 +2,11 @@ package io.kagami.mirror.push.leader;
 
 import io.kagami.log.core.BatchHeader;
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.push.Push;
+import io.kagami.mirror.core.push.PushProgress;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
 import io.kagami.mirror.push.core.Divergence;
-import io.kagami.mirror.push.core.Push;
-import io.kagami.mirror.push.core.PushProgress;
 import io.kagami.mirror.push.leader.ChunkEncoder.Chunk;
 import io.kagami.mirror.status.TargetLog;
 import io.kagami.protocol.client.AnswerLost;

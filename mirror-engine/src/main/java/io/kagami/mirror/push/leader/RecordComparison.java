@@ -2,8 +2,8 @@ package io.kagami.mirror.push.leader;
 
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ControlRecord;
+import io.kagami.mirror.core.push.PushProgress;
 import io.kagami.mirror.push.core.Divergence;
-import io.kagami.mirror.push.core.PushProgress;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.RecordCursor;
 import java.nio.ByteBuffer;

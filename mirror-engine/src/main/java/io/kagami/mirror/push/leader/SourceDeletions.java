@@ -2,10 +2,10 @@ package io.kagami.mirror.push.leader;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.kagami.mirror.core.push.PushProgress;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
 import io.kagami.mirror.ports.MirrorPartition;
-import io.kagami.mirror.push.core.PushProgress;
 import io.kagami.mirror.status.TargetLog;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.status.Notice;

@@ -3,13 +3,13 @@ package io.kagami.mirror.push.leader;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.push.Push;
+import io.kagami.mirror.core.push.PushProgress;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.push.core.Divergence;
-import io.kagami.mirror.push.core.Push;
-import io.kagami.mirror.push.core.PushProgress;
 import io.kagami.mirror.source.TargetClient;
 import io.kagami.mirror.status.TargetLog;
 import io.kagami.protocol.client.ClusterMetadata;

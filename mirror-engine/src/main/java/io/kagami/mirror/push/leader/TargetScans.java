@@ -3,8 +3,8 @@ package io.kagami.mirror.push.leader;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.push.Fillers.Range;
 import io.kagami.mirror.loop.Flow;
-import io.kagami.mirror.push.core.Fillers.Range;
 import io.kagami.mirror.source.SourceKey;
 import io.kagami.mirror.source.TargetReplicas;
 import io.kagami.protocol.records.BatchView;
@@ -63,8 +63,10 @@ final class TargetScans {
                 }
             };
             return context.flow()
-                    .iterate(false, complete -> complete, incomplete -> pass(key, range, each, wanted)
-                            .thenApply(end -> keys.endPass()))
+                    .iterate(
+                            false,
+                            complete -> complete,
+                            incomplete -> pass(key, range, each, wanted).thenApply(end -> keys.endPass()))
                     .thenApply(complete -> new Digest(keys.value(), lastFiller.get(), padded.get()));
         });
     }

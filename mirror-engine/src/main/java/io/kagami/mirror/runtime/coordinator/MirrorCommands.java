@@ -1,11 +1,11 @@
 package io.kagami.mirror.runtime.coordinator;
 
-import io.kagami.mirror.core.Flag;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.copy.start.Discovery;
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Flag;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.role.Command;
 import io.kagami.mirror.core.role.RoleFlags;

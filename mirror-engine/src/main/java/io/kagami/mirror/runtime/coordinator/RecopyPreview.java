@@ -1,6 +1,7 @@
 package io.kagami.mirror.runtime.coordinator;
 
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.configs.HeldRecords;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.source.EndOffsets;
@@ -8,7 +9,6 @@ import io.kagami.mirror.source.EndOffsets.End;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceKey;
 import io.kagami.mirror.status.PartitionStatus;
-import io.kagami.mirror.sync.configs.core.HeldRecords;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.kagami.mirror.runtime.leader;
 
 import io.kagami.mirror.LeaderContext;
-import io.kagami.mirror.copy.align.core.CopyBack;
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.copy.CopyBack;
 import io.kagami.mirror.source.SourceCluster;
 
 /**

@@ -2,12 +2,12 @@ package io.kagami.mirror.runtime.leader;
 
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.offsets.GroupPosition;
 import io.kagami.mirror.ports.LocalGroups.Change;
 import io.kagami.mirror.ports.LocalPartitions.EpochEnd;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.status.FencedOffset;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

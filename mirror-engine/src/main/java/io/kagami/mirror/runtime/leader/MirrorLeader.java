@@ -1,6 +1,5 @@
 package io.kagami.mirror.runtime.leader;
 
-import io.kagami.mirror.core.Flag;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.log.core.Removal;
@@ -13,17 +12,17 @@ import io.kagami.mirror.copy.fetch.PartitionFetch;
 import io.kagami.mirror.copy.leader.LogMatcher;
 import io.kagami.mirror.copy.leader.RemovalCounter;
 import io.kagami.mirror.core.Failure;
+import io.kagami.mirror.core.Flag;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.LogMatch;
 import io.kagami.mirror.core.PartitionName;
-import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.SourceLoss;
+import io.kagami.mirror.core.cut.CutHold;
+import io.kagami.mirror.core.cut.CutPlan;
+import io.kagami.mirror.core.cut.LogScan;
+import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.core.role.TopicRole.Trigger;
-import io.kagami.mirror.cut.core.CutHold;
-import io.kagami.mirror.cut.core.CutPlan;
-import io.kagami.mirror.cut.core.LogScan;
-import io.kagami.mirror.cut.core.PartitionCut;
 import io.kagami.mirror.cut.leader.CutLogs;
 import io.kagami.mirror.failover.leader.StopPositions;
 import io.kagami.mirror.failover.leader.StopRunner;

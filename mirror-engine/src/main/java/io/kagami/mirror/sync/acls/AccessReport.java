@@ -1,9 +1,9 @@
 package io.kagami.mirror.sync.acls;
 
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.acls.SourceAcls;
 import io.kagami.mirror.sync.acls.core.AccessComparison;
 import io.kagami.mirror.sync.acls.core.AccessComparison.Resource;
-import io.kagami.mirror.sync.acls.core.SourceAcls;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.status.Notice;

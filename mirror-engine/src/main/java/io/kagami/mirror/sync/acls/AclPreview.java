@@ -4,14 +4,14 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.acls.AclPlan;
+import io.kagami.mirror.core.acls.AclScope;
+import io.kagami.mirror.core.acls.DestinationAcls;
+import io.kagami.mirror.core.acls.SourceAcls;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceSecurity;
 import io.kagami.mirror.sync.acls.core.AccessComparison;
-import io.kagami.mirror.sync.acls.core.AclPlan;
-import io.kagami.mirror.sync.acls.core.AclScope;
-import io.kagami.mirror.sync.acls.core.DestinationAcls;
-import io.kagami.mirror.sync.acls.core.SourceAcls;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.security.LoginMethod;

@@ -5,14 +5,14 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.acls.DestinationAcls;
+import io.kagami.mirror.core.acls.SourceAcls;
+import io.kagami.mirror.core.acls.SourceLogins;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalAcls;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceSecurity;
-import io.kagami.mirror.sync.acls.core.DestinationAcls;
 import io.kagami.mirror.sync.acls.core.MissingRights;
-import io.kagami.mirror.sync.acls.core.SourceAcls;
-import io.kagami.mirror.sync.acls.core.SourceLogins;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.Printable;

@@ -4,13 +4,13 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.acls.SourceAcls;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalAcls;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceSecurity;
 import io.kagami.mirror.sync.acls.core.Restriction;
-import io.kagami.mirror.sync.acls.core.SourceAcls;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 package io.kagami.mirror.sync.acls;
 
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.sync.acls.core.DestinationAcls;
+import io.kagami.mirror.core.acls.DestinationAcls;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.acl.Acl;

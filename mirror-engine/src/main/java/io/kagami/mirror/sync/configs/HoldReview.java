@@ -5,6 +5,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.kagami.log.core.BatchWalker;
 import io.kagami.log.core.BatchWalker.Walk;
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.configs.DestinationConfigs;
+import io.kagami.mirror.core.configs.HeldRecords;
 import io.kagami.mirror.core.role.TopicRole.Refill;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -15,8 +17,6 @@ import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceKey;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
-import io.kagami.mirror.sync.configs.core.DestinationConfigs;
-import io.kagami.mirror.sync.configs.core.HeldRecords;
 import io.kagami.protocol.records.RecordSlices;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -116,8 +116,9 @@ final class HoldReview {
         }
         List<String> names = due.keySet().stream().map(LocalTopic::name).toList();
         List<SourceKey> keys = SourceKey.of(List.copyOf(due.keySet()));
-        return leaders.statuses(names).thenCompose(statuses -> EndOffsets.readStarts(source, keys)
-                .thenCompose(starts -> review(due, statuses, starts)));
+        return leaders.statuses(names)
+                .thenCompose(statuses ->
+                        EndOffsets.readStarts(source, keys).thenCompose(starts -> review(due, statuses, starts)));
     }
 
     private boolean isCurrent(LocalTopic topic) {
@@ -135,8 +136,10 @@ final class HoldReview {
                     boolean searches = review.held().compacted() && !hasCompactedSince(topic, review.sinceMs());
                     List<Log> searched = searches && logs.stream().noneMatch(Log::hasGap) ? logs : List.of();
                     return mirror.flow()
-                            .each(searched, PARTITIONS_IN_FLIGHT, log -> mirror.flow()
-                                    .iterate(true, more -> !more, more -> search(log, deadlineMs)))
+                            .each(
+                                    searched,
+                                    PARTITIONS_IN_FLIGHT,
+                                    log -> mirror.flow().iterate(true, more -> !more, more -> search(log, deadlineMs)))
                             .thenRun(() -> {
                                 HeldRecords ended = review.held()
                                         .minus(new HeldRecords(

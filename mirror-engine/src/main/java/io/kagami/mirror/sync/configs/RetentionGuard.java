@@ -4,12 +4,12 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.TailSearch.Verdict;
+import io.kagami.mirror.core.configs.DestinationConfigs;
+import io.kagami.mirror.core.configs.HeldRecords;
+import io.kagami.mirror.core.configs.RetentionRules;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.RetentionCheck;
-import io.kagami.mirror.sync.configs.core.DestinationConfigs;
-import io.kagami.mirror.sync.configs.core.HeldRecords;
-import io.kagami.mirror.sync.configs.core.RetentionRules;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -1,8 +1,8 @@
 package io.kagami.mirror.sync.core;
 
+import io.kagami.mirror.core.offsets.SyncedOffset;
 import io.kagami.mirror.core.packed.Codec;
 import io.kagami.mirror.ports.SyncedOffsets;
-import io.kagami.mirror.sync.offsets.core.SyncedOffset;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;

@@ -1,14 +1,14 @@
 package io.kagami.mirror.sync.core;
 
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.offsets.GroupPosition;
+import io.kagami.mirror.core.offsets.GroupRules;
+import io.kagami.mirror.core.offsets.GroupRules.Verdict;
+import io.kagami.mirror.core.offsets.ShareState;
+import io.kagami.mirror.core.offsets.SyncedOffset;
+import io.kagami.mirror.core.offsets.SyncedOffset.State;
 import io.kagami.mirror.ports.LocalGroups.Standing;
 import io.kagami.mirror.ports.SyncedOffsets;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
-import io.kagami.mirror.sync.offsets.core.GroupRules;
-import io.kagami.mirror.sync.offsets.core.GroupRules.Verdict;
-import io.kagami.mirror.sync.offsets.core.ShareState;
-import io.kagami.mirror.sync.offsets.core.SyncedOffset;
-import io.kagami.mirror.sync.offsets.core.SyncedOffset.State;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;

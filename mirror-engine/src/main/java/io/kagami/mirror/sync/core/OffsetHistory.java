@@ -1,8 +1,8 @@
 package io.kagami.mirror.sync.core;
 
+import io.kagami.mirror.core.offsets.GroupPosition;
 import io.kagami.mirror.core.packed.Codec;
 import io.kagami.mirror.core.packed.Fields;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableSet;

@@ -1,6 +1,7 @@
 package io.kagami.mirror.sync.covered;
 
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.offsets.GroupPosition;
 import io.kagami.mirror.core.packed.OffsetMap;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -15,7 +16,6 @@ import io.kagami.mirror.sync.core.SyncRounds;
 import io.kagami.mirror.sync.core.TopicProgress;
 import io.kagami.mirror.sync.offsets.GroupSync;
 import io.kagami.mirror.sync.offsets.SyncedGroups;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;

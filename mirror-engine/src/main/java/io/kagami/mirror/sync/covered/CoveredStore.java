@@ -2,6 +2,7 @@ package io.kagami.mirror.sync.covered;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.offsets.GroupPosition;
 import io.kagami.mirror.core.packed.Codec;
 import io.kagami.mirror.core.packed.OffsetMap;
 import io.kagami.mirror.loop.Flow;
@@ -12,7 +13,6 @@ import io.kagami.mirror.sync.core.OffsetHistory;
 import io.kagami.mirror.sync.core.StopChoice;
 import io.kagami.mirror.sync.core.SyncRound;
 import io.kagami.mirror.sync.core.SyncRounds;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import io.kagami.protocol.LongNames;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.kagami.mirror.sync.covered;
 
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
+import io.kagami.mirror.core.offsets.GroupPosition;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;

@@ -5,6 +5,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.offsets.GroupPosition;
+import io.kagami.mirror.core.offsets.SyncedOffset;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -17,8 +19,6 @@ import io.kagami.mirror.sync.core.GroupFact.WriteBack;
 import io.kagami.mirror.sync.offsets.GroupSync;
 import io.kagami.mirror.sync.offsets.SyncedGroups;
 import io.kagami.mirror.sync.offsets.WriteBackMarks;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
-import io.kagami.mirror.sync.offsets.core.SyncedOffset;
 import io.kagami.protocol.Printable;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -112,8 +112,9 @@ final class OffsetWriteBack {
         forget(group);
         track(group, topics);
         Moved moved = groups.get(group);
-        partitions(moved).forEach(at -> Optional.ofNullable(synced.get(key(group, at)))
-                .ifPresent(last -> moved.expect(at, last.sourceOffset())));
+        partitions(moved)
+                .forEach(at -> Optional.ofNullable(synced.get(key(group, at)))
+                        .ifPresent(last -> moved.expect(at, last.sourceOffset())));
     }
 
     boolean hasConflict(String group) {

@@ -2,11 +2,11 @@ package io.kagami.mirror.sync.offsets;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.cut.Piece;
+import io.kagami.mirror.core.offsets.GroupPosition;
 import io.kagami.mirror.core.packed.GroupTopic;
-import io.kagami.mirror.cut.core.Piece;
 import io.kagami.mirror.ports.InternalRecords.OffsetRecord;
 import io.kagami.mirror.source.SourceConnections;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;

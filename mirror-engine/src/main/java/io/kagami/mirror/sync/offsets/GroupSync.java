@@ -2,6 +2,8 @@ package io.kagami.mirror.sync.offsets;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.offsets.GroupPosition;
+import io.kagami.mirror.core.offsets.SyncedOffset;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -11,8 +13,6 @@ import io.kagami.mirror.source.SourceConnections;
 import io.kagami.mirror.sync.core.GroupFact;
 import io.kagami.mirror.sync.core.GroupProblems;
 import io.kagami.mirror.sync.offsets.GroupRound.Purpose;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
-import io.kagami.mirror.sync.offsets.core.SyncedOffset;
 import io.kagami.mirror.sync.timer.SyncTimer.Outcome;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.Notice;

@@ -1,11 +1,11 @@
 package io.kagami.mirror.sync.offsets;
 
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.offsets.SyncedOffset;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.status.LogStatus;
-import io.kagami.mirror.sync.offsets.core.SyncedOffset;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

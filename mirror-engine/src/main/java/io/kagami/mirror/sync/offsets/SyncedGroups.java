@@ -1,12 +1,12 @@
 package io.kagami.mirror.sync.offsets;
 
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.offsets.SyncedOffset;
 import io.kagami.mirror.core.packed.Codec;
 import io.kagami.mirror.core.packed.OffsetMap;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.sync.core.GroupFact;
-import io.kagami.mirror.sync.offsets.core.SyncedOffset;
 import io.kagami.protocol.LongNames;
 import io.kagami.protocol.client.admin.Batches;
 import java.util.Collection;

@@ -1,12 +1,12 @@
 package io.kagami.mirror.undo.coordinator;
 
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.offsets.GroupPosition;
 import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalGroups;
 import io.kagami.mirror.ports.LocalGroups.Standing;
 import io.kagami.mirror.status.PartitionStatus;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import io.kagami.mirror.undo.core.OffsetTargets;
 import io.kagami.protocol.Printable;
 import java.util.HashMap;

@@ -1,16 +1,16 @@
 package io.kagami.mirror.undo.coordinator;
 
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.configs.DestinationConfigs;
+import io.kagami.mirror.core.configs.Offloading;
+import io.kagami.mirror.core.configs.RetentionRules;
+import io.kagami.mirror.core.cut.GroupOffsets;
+import io.kagami.mirror.core.cut.PartitionCut;
+import io.kagami.mirror.core.failover.LogRewrite.Rewind;
+import io.kagami.mirror.core.offsets.GroupPosition;
 import io.kagami.mirror.cut.coordinator.PastCut;
-import io.kagami.mirror.cut.core.GroupOffsets;
-import io.kagami.mirror.cut.core.PartitionCut;
 import io.kagami.mirror.ports.BackupPoints;
-import io.kagami.mirror.sync.configs.core.DestinationConfigs;
-import io.kagami.mirror.sync.configs.core.Offloading;
-import io.kagami.mirror.sync.configs.core.RetentionRules;
 import io.kagami.mirror.sync.covered.CoveredStore;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
-import io.kagami.mirror.undo.core.LogRewrite.Rewind;
 import io.kagami.protocol.ledger.LedgerEntry;
 import java.nio.ByteBuffer;
 import java.util.HashMap;

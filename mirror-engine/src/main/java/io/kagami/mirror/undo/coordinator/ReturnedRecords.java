@@ -4,10 +4,10 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.failover.LogRewrite;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.KeptRange;
 import io.kagami.mirror.ports.MirrorPartition;
-import io.kagami.mirror.undo.core.LogRewrite;
 import io.kagami.mirror.undo.core.UndoPlan;
 import io.kagami.protocol.ledger.Salvaged;
 import io.kagami.protocol.status.KeptId;

@@ -2,6 +2,8 @@ package io.kagami.mirror.undo.coordinator;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.kagami.mirror.core.push.KeyPlacement;
+import io.kagami.mirror.core.push.SavedTarget;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.peer.PushCalls.TailRange;
 import io.kagami.mirror.peer.PushCalls.Transactions;
@@ -9,8 +11,6 @@ import io.kagami.mirror.ports.KeptRange;
 import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.push.coordinator.UndoTarget;
-import io.kagami.mirror.push.core.KeyPlacement;
-import io.kagami.mirror.push.core.SavedTarget;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.TargetLog;
 import io.kagami.mirror.undo.core.OffsetTargets;

@@ -1,12 +1,11 @@
 package io.kagami.mirror.undo.coordinator;
 
-import io.kagami.mirror.core.Flag;
-import io.kagami.mirror.core.Mark;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.Flag;
+import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.core.OperationRequest;
-import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.StoredOperation;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.operation.Operation;

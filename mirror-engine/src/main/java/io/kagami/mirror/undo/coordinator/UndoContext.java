@@ -2,6 +2,8 @@ package io.kagami.mirror.undo.coordinator;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.OperationRequest;
+import io.kagami.mirror.core.push.KeyPlacement;
+import io.kagami.mirror.core.push.SavedTarget;
 import io.kagami.mirror.failover.tail.TailAppender;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Halt;
@@ -12,8 +14,6 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.ports.TopicCopy;
 import io.kagami.mirror.push.coordinator.Pushes;
 import io.kagami.mirror.push.coordinator.UndoTarget;
-import io.kagami.mirror.push.core.KeyPlacement;
-import io.kagami.mirror.push.core.SavedTarget;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.sync.Syncs;

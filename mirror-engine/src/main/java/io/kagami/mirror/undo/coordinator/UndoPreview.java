@@ -4,15 +4,15 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.log.core.BatchHeader;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.failover.LogRewrite;
+import io.kagami.mirror.core.failover.LogRewrite.Prefix;
+import io.kagami.mirror.core.push.TargetConfigs;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.operation.TopicResults;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.push.coordinator.UndoTarget;
-import io.kagami.mirror.push.core.TargetConfigs;
 import io.kagami.mirror.status.RemovalCount;
-import io.kagami.mirror.undo.core.LogRewrite;
-import io.kagami.mirror.undo.core.LogRewrite.Prefix;
 import io.kagami.mirror.undo.core.Mistake;
 import io.kagami.mirror.undo.core.UndoPlan;
 import io.kagami.protocol.Printable;

@@ -1,12 +1,12 @@
 package io.kagami.mirror.undo.coordinator;
 
-import io.kagami.mirror.core.Flag;
-import io.kagami.mirror.core.Mark;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Feature;
+import io.kagami.mirror.core.Flag;
+import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.loop.Halt;

@@ -1,11 +1,11 @@
 package io.kagami.mirror.undo.coordinator;
 
-import io.kagami.mirror.push.core.SavedTarget;
+import io.kagami.mirror.core.failover.LogRewrite;
+import io.kagami.mirror.core.failover.LogRewrite.Prefix;
+import io.kagami.mirror.core.failover.LogRewrite.Rewind;
+import io.kagami.mirror.core.failover.LogRewrite.SavedFile;
+import io.kagami.mirror.core.push.SavedTarget;
 import io.kagami.mirror.sync.covered.RowCodec;
-import io.kagami.mirror.undo.core.LogRewrite;
-import io.kagami.mirror.undo.core.LogRewrite.Prefix;
-import io.kagami.mirror.undo.core.LogRewrite.Rewind;
-import io.kagami.mirror.undo.core.LogRewrite.SavedFile;
 import io.kagami.mirror.undo.core.UndoPlan;
 import java.nio.ByteBuffer;
 import java.util.Map;

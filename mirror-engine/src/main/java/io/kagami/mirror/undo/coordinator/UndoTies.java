@@ -1,10 +1,9 @@
 package io.kagami.mirror.undo.coordinator;
 
-import io.kagami.mirror.core.Mark;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.core.OperationRequest;
-import io.kagami.mirror.core.Permit;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;

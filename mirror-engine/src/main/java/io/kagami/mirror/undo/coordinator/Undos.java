@@ -1,14 +1,15 @@
 package io.kagami.mirror.undo.coordinator;
 
-import io.kagami.mirror.core.Mark;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.core.OperationRequest;
-import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.StoredOperation;
 import io.kagami.mirror.core.TopicRequest;
+import io.kagami.mirror.core.failover.LogRewrite;
+import io.kagami.mirror.core.push.SavedTarget;
 import io.kagami.mirror.failover.tail.Tails;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Stages;
@@ -22,10 +23,8 @@ import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.push.coordinator.Pushes;
 import io.kagami.mirror.push.coordinator.UndoTarget;
-import io.kagami.mirror.push.core.SavedTarget;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.sync.Syncs;
-import io.kagami.mirror.undo.core.LogRewrite;
 import io.kagami.mirror.undo.core.Predecessor;
 import io.kagami.mirror.undo.core.UndoPlan;
 import io.kagami.mirror.undo.core.UndoPlan.Position;

@@ -2,11 +2,11 @@ package io.kagami.mirror.undo.coordinator;
 
 import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.push.Push;
+import io.kagami.mirror.core.push.TargetConfigs;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.push.coordinator.UndoTarget;
-import io.kagami.mirror.push.core.Push;
-import io.kagami.mirror.push.core.TargetConfigs;
 import io.kagami.mirror.undo.coordinator.core.UnitState.Obstacle;
 import io.kagami.mirror.undo.core.UndoPlan.Position;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;

@@ -1,9 +1,9 @@
 package io.kagami.mirror.undo.coordinator;
 
-import io.kagami.mirror.core.Mark;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.failover.stop.core.StopRules;
 import io.kagami.mirror.loop.Halt;

@@ -1,7 +1,7 @@
 package io.kagami.mirror.undo.coordinator;
 
+import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
-import io.kagami.mirror.push.core.Push;
 import io.kagami.mirror.undo.core.UndoPlan;
 import io.kagami.mirror.undo.core.UndoPlan.Position;
 import io.kagami.mirror.undo.core.UndoPlan.Stage;

@@ -1,6 +1,6 @@
 package io.kagami.mirror.undo.core;
 
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
+import io.kagami.mirror.core.offsets.GroupPosition;
 import io.kagami.protocol.status.KeptId;
 import java.util.List;
 import java.util.Map;

@@ -1,7 +1,8 @@
 package io.kagami.mirror.undo.core;
 
+import io.kagami.mirror.core.failover.LogRewrite;
+import io.kagami.mirror.core.push.SavedTarget;
 import io.kagami.mirror.core.role.TopicRole;
-import io.kagami.mirror.push.core.SavedTarget;
 import io.kagami.protocol.ledger.LedgerEntry;
 import java.util.List;
 import java.util.Map;

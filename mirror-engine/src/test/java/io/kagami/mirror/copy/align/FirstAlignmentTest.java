@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Origin;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.configs.HeldRecords;
 import io.kagami.mirror.ports.LocalPartitions.AppendOutcome;
 import io.kagami.mirror.ports.LocalPartitions.Result;
 import io.kagami.mirror.status.RetentionCheck;
-import io.kagami.mirror.sync.configs.core.HeldRecords;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

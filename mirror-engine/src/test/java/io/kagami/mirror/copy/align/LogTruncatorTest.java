@@ -7,9 +7,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.log.core.Removal;
 import io.kagami.mirror.core.Cuts;
+import io.kagami.mirror.core.offsets.GroupPosition;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalPartitions.Position;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.ledger.LedgerEntry.Kind;
 import io.kagami.protocol.ledger.Salvaged;

@@ -7,9 +7,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.kagami.mirror.MirrorFixture;
+import io.kagami.mirror.core.push.Push;
+import io.kagami.mirror.core.push.PushProgress;
 import io.kagami.mirror.ports.LocalPushes;
-import io.kagami.mirror.push.core.Push;
-import io.kagami.mirror.push.core.PushProgress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -6,8 +6,8 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.TemporaryLog;
+import io.kagami.mirror.core.configs.HeldRecords;
 import io.kagami.mirror.status.DeletionCheck;
-import io.kagami.mirror.sync.configs.core.HeldRecords;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;

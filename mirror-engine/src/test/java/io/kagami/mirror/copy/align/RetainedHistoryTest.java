@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.MirrorFixture;
 import io.kagami.mirror.TemporaryLog;
-import io.kagami.mirror.copy.align.core.CopyBack;
+import io.kagami.mirror.core.copy.CopyBack;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.LocalPartitions;
 import io.kagami.mirror.ports.LocalPartitions.Result;

@@ -14,7 +14,7 @@ import io.kagami.mirror.StubSource;
 import io.kagami.mirror.TemporaryLog;
 import io.kagami.mirror.core.Origin;
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.cut.core.CutHold;
+import io.kagami.mirror.core.cut.CutHold;
 import io.kagami.mirror.ports.LocalConfigs;
 import io.kagami.mirror.ports.LocalPartitions;
 import io.kagami.mirror.ports.LocalPartitions.Position;

@@ -3,11 +3,11 @@ package io.kagami.mirror.copy.fetch;
 import static io.kagami.mirror.Ports.port;
 
 import io.kagami.mirror.MirrorFixture;
-import io.kagami.mirror.copy.fetch.core.FetchSession.Slot;
 import io.kagami.mirror.copy.leader.LedPartition;
 import io.kagami.mirror.core.ByteRate;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.copy.FetchSession.Slot;
 import io.kagami.mirror.ports.MirrorPartition;
 import java.util.Map;
 

@@ -11,7 +11,7 @@ import io.kagami.log.LogView;
 import io.kagami.log.NotLocalException;
 import io.kagami.mirror.MirrorFixture;
 import io.kagami.mirror.TemporaryLog;
-import io.kagami.mirror.copy.align.core.CopyBack;
+import io.kagami.mirror.core.copy.CopyBack;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;

@@ -7,7 +7,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.MirrorFixture;
-import io.kagami.mirror.copy.align.core.CopyBack;
+import io.kagami.mirror.core.copy.CopyBack;
 import io.kagami.mirror.ports.RetainedRecords;
 import io.kagami.mirror.status.DeletionCheck.Deletion;
 import io.kagami.mirror.sync.configs.core.SourceRetention;

@@ -1,12 +1,13 @@
 package io.kagami.mirror.core.role;
 
-import io.kagami.mirror.core.Flag;
-import io.kagami.mirror.core.Mark;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Flag;
 import io.kagami.mirror.core.Forwarding;
+import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.core.role.TopicRole.Forwarded;
 import io.kagami.mirror.core.role.TopicRole.HandingOver;
 import io.kagami.mirror.core.role.TopicRole.Mirrored;
@@ -18,7 +19,6 @@ import io.kagami.mirror.core.role.TopicRole.Stopping;
 import io.kagami.mirror.core.role.TopicRole.Trigger;
 import io.kagami.mirror.core.role.TopicRole.Writable;
 import io.kagami.mirror.core.role.Verdict.Outcome;
-import io.kagami.mirror.push.core.Push;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -195,17 +195,20 @@ class RoleRulesTest {
 
     @Test
     void nothingInterruptsTheMirrorOfAForwardedTopic() {
-        assertThat(storableRoles()).filteredOn(TopicRole::isForwarded).allSatisfy(role -> assertThat(
-                        List.of(Command.PAUSE, Command.EXCLUDE, Command.RECOPY))
-                .noneMatch(command -> RoleRules.decide(role, command, MIRROR).proceeds()));
+        assertThat(storableRoles())
+                .filteredOn(TopicRole::isForwarded)
+                .allSatisfy(role -> assertThat(List.of(Command.PAUSE, Command.EXCLUDE, Command.RECOPY))
+                        .noneMatch(command ->
+                                RoleRules.decide(role, command, MIRROR).proceeds()));
     }
 
     @Test
     void everyMirroredTopicCanFailOver() {
-        assertThat(storableRoles()).filteredOn(TopicRole::isMirrored).allMatch(role -> RoleRules.decide(
-                        role, Command.FAILOVER, MIRROR)
-                .withForce(true)
-                .proceeds());
+        assertThat(storableRoles())
+                .filteredOn(TopicRole::isMirrored)
+                .allMatch(role -> RoleRules.decide(role, Command.FAILOVER, MIRROR)
+                        .withForce(true)
+                        .proceeds());
     }
 
     @Test

@@ -3,9 +3,9 @@ package io.kagami.mirror.cut.coordinator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Cuts;
-import io.kagami.mirror.cut.core.GroupOffsets;
-import io.kagami.mirror.cut.core.PartitionCut;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
+import io.kagami.mirror.core.cut.GroupOffsets;
+import io.kagami.mirror.core.cut.PartitionCut;
+import io.kagami.mirror.core.offsets.GroupPosition;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import java.util.List;

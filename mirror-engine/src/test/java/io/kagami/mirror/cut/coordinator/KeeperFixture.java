@@ -12,10 +12,11 @@ import io.kagami.mirror.StubSource;
 import io.kagami.mirror.TemporaryLog;
 import io.kagami.mirror.core.Cuts;
 import io.kagami.mirror.core.PartitionName;
-import io.kagami.mirror.cut.core.CutHold;
-import io.kagami.mirror.cut.core.LogScan;
-import io.kagami.mirror.cut.core.PartitionCut;
-import io.kagami.mirror.cut.core.Piece;
+import io.kagami.mirror.core.cut.CutHold;
+import io.kagami.mirror.core.cut.LogScan;
+import io.kagami.mirror.core.cut.PartitionCut;
+import io.kagami.mirror.core.cut.Piece;
+import io.kagami.mirror.core.offsets.GroupPosition;
 import io.kagami.mirror.peer.LeaderCalls.Scan;
 import io.kagami.mirror.ports.FailoverStore.Table;
 import io.kagami.mirror.ports.InternalRecords.OffsetRecord;
@@ -24,7 +25,6 @@ import io.kagami.mirror.ports.InternalRecords.Step;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.sync.Syncs;
 import io.kagami.mirror.sync.configs.ConfigSync;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.status.Notice;
@@ -106,8 +106,10 @@ final class KeeperFixture {
         List.of("offset", "state")
                 .forEach(kind -> fixture.internalRecords.put(kind, arguments -> decode((ByteBuffer) arguments[0])));
         fixture.failovers.put("load", any -> store.load("m", Table.CUT));
-        fixture.failovers.put("write", arguments -> store.write("m", Table.CUT, (Map<String, ByteBuffer>) arguments[2])
-                .thenRun(() -> writes.add(CutRows.topics(store.rows).keySet())));
+        fixture.failovers.put(
+                "write",
+                arguments -> store.write("m", Table.CUT, (Map<String, ByteBuffer>) arguments[2])
+                        .thenRun(() -> writes.add(CutRows.topics(store.rows).keySet())));
         fixture.leader.put(
                 "scan",
                 arguments -> completedFuture(

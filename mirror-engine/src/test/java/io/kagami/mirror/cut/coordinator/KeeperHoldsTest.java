@@ -4,7 +4,7 @@ import static io.kagami.mirror.MirrorFixture.TOPIC_ID;
 import static java.lang.Long.MAX_VALUE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.mirror.cut.core.CutHold;
+import io.kagami.mirror.core.cut.CutHold;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.Uuid;

@@ -2,6 +2,7 @@ package io.kagami.mirror.cut.core;
 
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ControlRecord;
+import io.kagami.mirror.core.cut.HeaderReader;
 import java.nio.ByteBuffer;
 
 /** The header of a batch, for the scans. */

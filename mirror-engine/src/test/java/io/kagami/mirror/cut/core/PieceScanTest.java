@@ -7,6 +7,8 @@ import static io.kagami.mirror.cut.core.Header.Kind.PLAIN;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.log.core.ControlRecord;
+import io.kagami.mirror.core.cut.Piece;
+import io.kagami.mirror.core.cut.PieceScan;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
 import java.nio.ByteBuffer;

@@ -7,6 +7,9 @@ import static io.kagami.mirror.cut.core.Header.Kind.PLAIN;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.log.core.ControlRecord;
+import io.kagami.mirror.core.cut.CutPlan;
+import io.kagami.mirror.core.cut.PartitionCut;
+import io.kagami.mirror.core.cut.WriteTimes;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
 import java.nio.ByteBuffer;

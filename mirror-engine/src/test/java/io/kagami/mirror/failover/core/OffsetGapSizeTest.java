@@ -2,6 +2,7 @@ package io.kagami.mirror.failover.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.mirror.core.failover.OffsetGap;
 import org.junit.jupiter.api.Test;
 
 class OffsetGapSizeTest {

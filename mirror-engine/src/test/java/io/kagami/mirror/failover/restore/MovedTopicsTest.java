@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.MirrorFixture;
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.failover.core.StopFigures;
+import io.kagami.mirror.core.failover.StopFigures;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.status.Statuses;
 import io.kagami.protocol.ledger.Receipt;

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.mirror.MirrorFixture;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.OffsetRules.EpochAnswer;
-import io.kagami.mirror.failover.core.StopFigures;
+import io.kagami.mirror.core.failover.StopFigures;
 import io.kagami.mirror.status.StopReport;
 import io.kagami.protocol.client.ClusterMetadata;
 import java.util.List;

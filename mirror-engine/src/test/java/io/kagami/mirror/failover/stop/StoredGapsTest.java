@@ -5,7 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.MirrorFixture;
-import io.kagami.mirror.failover.core.OffsetGap;
+import io.kagami.mirror.core.failover.OffsetGap;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;

@@ -6,12 +6,12 @@ import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.MirrorFixture;
+import io.kagami.mirror.core.push.KeyPlacement;
 import io.kagami.mirror.peer.MirrorPeers;
 import io.kagami.mirror.peer.PushCalls;
 import io.kagami.mirror.peer.PushCalls.Append;
 import io.kagami.mirror.peer.PushCalls.AppendStep;
 import io.kagami.mirror.peer.PushCalls.TailRange;
-import io.kagami.mirror.push.core.KeyPlacement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

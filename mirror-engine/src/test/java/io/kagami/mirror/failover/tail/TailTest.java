@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.MirrorFixture;
 import io.kagami.mirror.core.LastPosition;
-import io.kagami.mirror.failover.core.StopFigures;
+import io.kagami.mirror.core.failover.StopFigures;
 import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.ledger.Receipt.PartitionReceipt;
 import java.util.List;

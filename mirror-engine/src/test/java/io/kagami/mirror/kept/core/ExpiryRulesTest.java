@@ -2,6 +2,7 @@ package io.kagami.mirror.kept.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.mirror.core.copy.FileRules;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.status.KeptItem;
 import io.kagami.protocol.status.KeptItem.Cause;

@@ -5,14 +5,14 @@ import static io.kagami.mirror.MirrorFixture.TOPIC_ID;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.MirrorFixture;
+import io.kagami.mirror.core.push.Push;
+import io.kagami.mirror.core.push.Push.Stage;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.operation.Operations;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.push.coordinator.core.HandoverState;
 import io.kagami.mirror.push.coordinator.core.HandoverState.Step;
-import io.kagami.mirror.push.core.Push;
-import io.kagami.mirror.push.core.Push.Stage;
 import io.kagami.mirror.source.TargetClient;
 import io.kagami.mirror.status.PushStatus;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;

@@ -2,6 +2,8 @@ package io.kagami.mirror.push.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.mirror.core.push.Push;
+import io.kagami.mirror.core.push.PushProgress;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.Traces;
 import java.util.List;

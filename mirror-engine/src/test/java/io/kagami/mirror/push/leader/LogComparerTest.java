@@ -10,7 +10,7 @@ import io.kagami.mirror.StubSource;
 import io.kagami.mirror.TemporaryLog;
 import io.kagami.mirror.copy.fetch.FlightBudget;
 import io.kagami.mirror.core.ByteRate;
-import io.kagami.mirror.push.core.PushProgress;
+import io.kagami.mirror.core.push.PushProgress;
 import io.kagami.mirror.push.leader.RecordComparison.Result;
 import io.kagami.mirror.source.RangeReader;
 import io.kagami.protocol.records.BatchBuilder;

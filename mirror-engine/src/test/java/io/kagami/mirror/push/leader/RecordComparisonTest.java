@@ -3,8 +3,8 @@ package io.kagami.mirror.push.leader;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.log.core.BatchHeader;
+import io.kagami.mirror.core.push.PushProgress;
 import io.kagami.mirror.push.core.Divergence;
-import io.kagami.mirror.push.core.PushProgress;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.Codec;

@@ -2,7 +2,7 @@ package io.kagami.mirror.sync.acls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.mirror.sync.acls.core.DestinationAcls;
+import io.kagami.mirror.core.acls.DestinationAcls;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclResource;
 import java.util.List;
@@ -36,10 +36,7 @@ class UnusableTopicsTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
             # destination                         | source        | open  | finding
                                                   |               | false | ERROR read or write
                                                   |               | true  |

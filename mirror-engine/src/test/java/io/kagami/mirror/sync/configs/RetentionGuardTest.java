@@ -3,8 +3,8 @@ package io.kagami.mirror.sync.configs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.MirrorFixture;
+import io.kagami.mirror.core.configs.RetentionRules;
 import io.kagami.mirror.status.RetentionCheck.Verdict;
-import io.kagami.mirror.sync.configs.core.RetentionRules;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.Uuid;

@@ -2,6 +2,8 @@ package io.kagami.mirror.sync.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.mirror.core.offsets.SyncedOffset;
+import io.kagami.mirror.core.offsets.SyncedOffset.State;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.sync.core.GroupFact.AwaitsUpgrade;
 import io.kagami.mirror.sync.core.GroupFact.DeadLetters;
@@ -11,8 +13,6 @@ import io.kagami.mirror.sync.core.GroupFact.Offset;
 import io.kagami.mirror.sync.core.GroupFact.ShareRepeats;
 import io.kagami.mirror.sync.core.GroupFact.UnsyncedShare;
 import io.kagami.mirror.sync.core.GroupFact.WriteBack;
-import io.kagami.mirror.sync.offsets.core.SyncedOffset;
-import io.kagami.mirror.sync.offsets.core.SyncedOffset.State;
 import java.util.List;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;

@@ -2,7 +2,7 @@ package io.kagami.mirror.sync.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
+import io.kagami.mirror.core.offsets.GroupPosition;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;

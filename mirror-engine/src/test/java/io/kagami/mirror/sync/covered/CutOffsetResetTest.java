@@ -4,10 +4,10 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.MirrorFixture;
-import io.kagami.mirror.cut.core.GroupOffsets;
-import io.kagami.mirror.cut.core.GroupRows;
+import io.kagami.mirror.core.cut.GroupOffsets;
+import io.kagami.mirror.core.cut.GroupRows;
+import io.kagami.mirror.core.offsets.SyncedOffset;
 import io.kagami.mirror.loop.Stages;
-import io.kagami.mirror.sync.offsets.core.SyncedOffset;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.List;

@@ -6,9 +6,9 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.MirrorFixture;
+import io.kagami.mirror.core.offsets.SyncedOffset.State;
 import io.kagami.mirror.status.FinalLog;
 import io.kagami.mirror.sync.core.StopChoice;
-import io.kagami.mirror.sync.offsets.core.SyncedOffset.State;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -5,11 +5,11 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.MirrorFixture;
+import io.kagami.mirror.core.offsets.GroupPosition;
 import io.kagami.mirror.peer.LeaderCalls.Commit;
 import io.kagami.mirror.peer.LeaderCalls.CommitResult;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.status.FencedOffset;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;

@@ -9,6 +9,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.MirrorFixture;
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.offsets.GroupPosition;
+import io.kagami.mirror.core.offsets.SyncedOffset;
 import io.kagami.mirror.core.role.TopicRole;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalGroups;
@@ -16,8 +18,6 @@ import io.kagami.mirror.ports.LocalGroups.Standing;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.sync.core.GroupFact;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
-import io.kagami.mirror.sync.offsets.core.SyncedOffset;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

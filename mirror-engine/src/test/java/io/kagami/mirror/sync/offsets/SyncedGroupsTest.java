@@ -4,13 +4,13 @@ import static io.kagami.mirror.MirrorFixture.TOPIC_ID;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.MirrorFixture;
+import io.kagami.mirror.core.offsets.SyncedOffset;
+import io.kagami.mirror.core.offsets.SyncedOffset.State;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.sync.core.GroupFact;
 import io.kagami.mirror.sync.core.GroupFact.DeadLetters;
 import io.kagami.mirror.sync.core.GroupFact.ShareRepeats;
-import io.kagami.mirror.sync.offsets.core.SyncedOffset;
-import io.kagami.mirror.sync.offsets.core.SyncedOffset.State;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.kagami.mirror.MirrorFixture;
+import io.kagami.mirror.core.push.TargetConfigs;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.operation.Operation;
 import io.kagami.mirror.operation.Operations;
@@ -13,7 +14,6 @@ import io.kagami.mirror.ports.BackupPoints;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.push.coordinator.TargetTopics.Topic;
 import io.kagami.mirror.push.coordinator.UndoTarget;
-import io.kagami.mirror.push.core.TargetConfigs;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.Statuses;
 import io.kagami.mirror.status.TargetLog;

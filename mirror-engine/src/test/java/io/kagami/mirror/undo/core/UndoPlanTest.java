@@ -1,17 +1,17 @@
 package io.kagami.mirror.undo.core;
 
-import io.kagami.mirror.core.Mark;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Cuts;
-import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.Mark;
+import io.kagami.mirror.core.failover.LogRewrite;
+import io.kagami.mirror.core.failover.LogRewrite.Prefix;
+import io.kagami.mirror.core.failover.LogRewrite.Rewind;
+import io.kagami.mirror.core.failover.LogRewrite.SavedFile;
+import io.kagami.mirror.core.push.SavedTarget;
 import io.kagami.mirror.core.role.TopicRole;
 import io.kagami.mirror.core.role.TopicRole.Refill;
 import io.kagami.mirror.core.role.TopicRole.Trigger;
-import io.kagami.mirror.push.core.SavedTarget;
-import io.kagami.mirror.undo.core.LogRewrite.Prefix;
-import io.kagami.mirror.undo.core.LogRewrite.Rewind;
-import io.kagami.mirror.undo.core.LogRewrite.SavedFile;
 import io.kagami.mirror.undo.core.UndoPlan.Position;
 import io.kagami.mirror.undo.core.UndoPlan.Stage;
 import io.kagami.protocol.ledger.LedgerEntry;

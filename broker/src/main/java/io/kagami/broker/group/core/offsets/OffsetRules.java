@@ -21,7 +21,7 @@ import io.kagami.broker.group.core.share.ShareGroup;
 import io.kagami.broker.group.core.share.ShareGroups;
 import io.kagami.broker.partition.shard.core.Allowance;
 import io.kagami.mirror.core.PartitionName;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
+import io.kagami.mirror.core.offsets.GroupPosition;
 import io.kagami.protocol.LongNames;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;

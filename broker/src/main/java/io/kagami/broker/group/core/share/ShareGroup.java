@@ -21,7 +21,7 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 
-/** The members of a share group. Its progress in each partition is a committed offset: see {@link io.kagami.mirror.sync.offsets.core.ShareState}. */
+/** The members of a share group. Its progress in each partition is a committed offset: see {@link io.kagami.mirror.core.offsets.ShareState}. */
 public final class ShareGroup implements Subscribers {
     /** The epochs that a member was told. They are not stored. */
     record Told(int epoch, int previousEpoch) {}

@@ -9,7 +9,7 @@ import io.kagami.broker.network.api.Repeats;
 import io.kagami.broker.network.rpc.NodeCalls;
 import io.kagami.broker.partition.api.fetch.HighWatermarks;
 import io.kagami.mirror.core.PartitionName;
-import io.kagami.mirror.sync.offsets.core.ShareState;
+import io.kagami.mirror.core.offsets.ShareState;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.acl.AclResource;
 import io.kagami.protocol.platform.Tasks;
@@ -83,30 +83,36 @@ final class ShareOffsetsHandler {
         if (!access.check(AclOperation.DESCRIBE, AclResource.GROUP, wanted.groupId())) {
             return CompletableFuture.completedFuture(group.setErrorCode(Errors.GROUP_AUTHORIZATION_FAILED.code()));
         }
-        return states.read(wanted.groupId()).thenCompose(stored -> highWatermarks(
-                        lag ? stored.offsets().keySet() : Set.of())
-                .thenApply(ends -> {
-                    if (stored.error() != Errors.NONE) {
-                        return group.setErrorCode(stored.error().code()).setErrorMessage(stored.message());
-                    }
-                    partitions(wanted, stored, access).forEach((topic, indexes) -> {
-                        boolean visible = access.check(AclOperation.DESCRIBE, AclResource.TOPIC, topic);
-                        group.topics()
-                                .add(new DescribeShareGroupOffsetsResponseTopic()
-                                        .setTopicName(topic)
-                                        .setTopicId(visible ? idOf(topic) : Uuid.ZERO_UUID)
-                                        .setPartitions(indexes.stream()
-                                                .map(index -> new PartitionName(topic, index))
-                                                .map(at -> visible
-                                                        ? row(at, ShareStates.of(stored.offsets(), at), ends.get(at))
-                                                        : row(at, null, null)
-                                                                .setErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code())
-                                                                .setErrorMessage(
-                                                                        Errors.TOPIC_AUTHORIZATION_FAILED.message()))
-                                                .toList()));
-                    });
-                    return group;
-                }));
+        return states.read(wanted.groupId())
+                .thenCompose(stored -> highWatermarks(lag ? stored.offsets().keySet() : Set.of())
+                        .thenApply(ends -> {
+                            if (stored.error() != Errors.NONE) {
+                                return group.setErrorCode(stored.error().code()).setErrorMessage(stored.message());
+                            }
+                            partitions(wanted, stored, access).forEach((topic, indexes) -> {
+                                boolean visible = access.check(AclOperation.DESCRIBE, AclResource.TOPIC, topic);
+                                group.topics()
+                                        .add(new DescribeShareGroupOffsetsResponseTopic()
+                                                .setTopicName(topic)
+                                                .setTopicId(visible ? idOf(topic) : Uuid.ZERO_UUID)
+                                                .setPartitions(indexes.stream()
+                                                        .map(index -> new PartitionName(topic, index))
+                                                        .map(at -> visible
+                                                                ? row(
+                                                                        at,
+                                                                        ShareStates.of(stored.offsets(), at),
+                                                                        ends.get(at))
+                                                                : row(at, null, null)
+                                                                        .setErrorCode(
+                                                                                Errors.TOPIC_AUTHORIZATION_FAILED
+                                                                                        .code())
+                                                                        .setErrorMessage(
+                                                                                Errors.TOPIC_AUTHORIZATION_FAILED
+                                                                                        .message()))
+                                                        .toList()));
+                            });
+                            return group;
+                        }));
     }
 
     private static Map<String, List<Integer>> partitions(
@@ -120,9 +126,10 @@ final class ShareOffsetsHandler {
                             .add(at.partition()));
         } else {
             Repeats repeats = new Repeats();
-            wanted.topics().forEach(topic -> partitions
-                    .computeIfAbsent(topic.topicName(), name -> new ArrayList<>())
-                    .addAll(repeats.limit(topic.topicName(), topic.partitions(), index -> index)));
+            wanted.topics()
+                    .forEach(topic -> partitions
+                            .computeIfAbsent(topic.topicName(), name -> new ArrayList<>())
+                            .addAll(repeats.limit(topic.topicName(), topic.partitions(), index -> index)));
         }
         return partitions;
     }
@@ -193,8 +200,9 @@ final class ShareOffsetsHandler {
             });
             response.responses().add(row);
         });
-        return states.change(body.groupId(), (shard, token, nowMs) -> shard.shareOffsets()
-                        .alter(token, body.groupId(), changes, nowMs))
+        return states.change(
+                        body.groupId(),
+                        (shard, token, nowMs) -> shard.shareOffsets().alter(token, body.groupId(), changes, nowMs))
                 .thenApply(result -> result.error() == Errors.NONE
                         ? response
                         : new AlterShareGroupOffsetsResponseData()
@@ -209,8 +217,9 @@ final class ShareOffsetsHandler {
         Set<String> allowed = checked.keySet().stream()
                 .filter(topic -> checked.get(topic) == Errors.NONE)
                 .collect(Collectors.toSet());
-        return states.change(body.groupId(), (shard, token, nowMs) -> shard.shareOffsets()
-                        .delete(token, body.groupId(), allowed, nowMs))
+        return states.change(
+                        body.groupId(),
+                        (shard, token, nowMs) -> shard.shareOffsets().delete(token, body.groupId(), allowed, nowMs))
                 .thenApply(result -> {
                     DeleteShareGroupOffsetsResponseData response = new DeleteShareGroupOffsetsResponseData()
                             .setErrorCode(result.error().code())

@@ -5,10 +5,10 @@ import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.network.Session;
 import io.kagami.broker.network.api.Repeats;
 import io.kagami.mirror.core.PartitionName;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
-import io.kagami.mirror.sync.offsets.core.ShareState;
-import io.kagami.mirror.sync.offsets.core.ShareState.Delivery;
-import io.kagami.mirror.sync.offsets.core.ShareState.Range;
+import io.kagami.mirror.core.offsets.GroupPosition;
+import io.kagami.mirror.core.offsets.ShareState;
+import io.kagami.mirror.core.offsets.ShareState.Delivery;
+import io.kagami.mirror.core.offsets.ShareState.Range;
 import io.kagami.protocol.Request;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -93,12 +93,14 @@ final class ShareStateHandler {
 
     CompletionStage<ApiMessage> write(Request request, Session session) {
         WriteShareGroupStateRequestData body = (WriteShareGroupStateRequestData) request.body();
-        return states.change(body.groupId(), (shard, token, nowMs) -> shard.shareOffsets()
-                        .alter(
-                                token,
-                                body.groupId(),
-                                changes(body, shard.shareOffsets().all(body.groupId())),
-                                nowMs))
+        return states.change(
+                        body.groupId(),
+                        (shard, token, nowMs) -> shard.shareOffsets()
+                                .alter(
+                                        token,
+                                        body.groupId(),
+                                        changes(body, shard.shareOffsets().all(body.groupId())),
+                                        nowMs))
                 .thenApply(written -> new WriteShareGroupStateResponseData()
                         .setResults(body.topics().stream()
                                 .map(topic -> new WriteStateResult()
@@ -120,24 +122,25 @@ final class ShareStateHandler {
     private Map<PartitionName, ShareState> changes(
             WriteShareGroupStateRequestData body, Map<PartitionName, GroupPosition> stored) {
         Map<PartitionName, ShareState> changes = new LinkedHashMap<>();
-        body.topics().forEach(topic -> topic.partitions().forEach(partition -> {
-            PartitionName at = at(topic.topicId(), partition.partition());
-            if (stored.containsKey(at)) {
-                changes.put(
-                        at,
-                        ShareStates.of(stored, at)
-                                .with(
-                                        partition.startOffset(),
-                                        partition.stateBatches().stream()
-                                                .limit(ShareState.SPAN_MAX)
-                                                .map(batch -> new Range(
-                                                        batch.firstOffset(),
-                                                        batch.lastOffset(),
-                                                        Delivery.of(batch.deliveryState()),
-                                                        batch.deliveryCount()))
-                                                .toList()));
-            }
-        }));
+        body.topics()
+                .forEach(topic -> topic.partitions().forEach(partition -> {
+                    PartitionName at = at(topic.topicId(), partition.partition());
+                    if (stored.containsKey(at)) {
+                        changes.put(
+                                at,
+                                ShareStates.of(stored, at)
+                                        .with(
+                                                partition.startOffset(),
+                                                partition.stateBatches().stream()
+                                                        .limit(ShareState.SPAN_MAX)
+                                                        .map(batch -> new Range(
+                                                                batch.firstOffset(),
+                                                                batch.lastOffset(),
+                                                                Delivery.of(batch.deliveryState()),
+                                                                batch.deliveryCount()))
+                                                        .toList()));
+                    }
+                }));
         return changes;
     }
 }

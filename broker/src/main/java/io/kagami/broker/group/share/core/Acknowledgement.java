@@ -1,6 +1,6 @@
 package io.kagami.broker.group.share.core;
 
-import io.kagami.mirror.sync.offsets.core.ShareState;
+import io.kagami.mirror.core.offsets.ShareState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

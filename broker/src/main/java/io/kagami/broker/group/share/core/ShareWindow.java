@@ -1,8 +1,8 @@
 package io.kagami.broker.group.share.core;
 
-import io.kagami.mirror.sync.offsets.core.ShareState;
-import io.kagami.mirror.sync.offsets.core.ShareState.Delivery;
-import io.kagami.mirror.sync.offsets.core.ShareState.Range;
+import io.kagami.mirror.core.offsets.ShareState;
+import io.kagami.mirror.core.offsets.ShareState.Delivery;
+import io.kagami.mirror.core.offsets.ShareState.Range;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

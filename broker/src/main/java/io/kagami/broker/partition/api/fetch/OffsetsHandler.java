@@ -14,7 +14,7 @@ import io.kagami.log.LogView.TimestampOffset;
 import io.kagami.log.NotLocalException;
 import io.kagami.log.StaleViewException;
 import io.kagami.log.StorageFault;
-import io.kagami.mirror.sync.configs.core.Offloading;
+import io.kagami.mirror.core.configs.Offloading;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.records.MalformedRecords;
 import io.netty.util.Timer;

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.core.group.GroupKey;
 import io.kagami.broker.core.group.GroupSettings;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
-import io.kagami.mirror.sync.offsets.core.ShareState;
-import io.kagami.mirror.sync.offsets.core.ShareState.Delivery;
-import io.kagami.mirror.sync.offsets.core.ShareState.Range;
+import io.kagami.mirror.core.offsets.GroupPosition;
+import io.kagami.mirror.core.offsets.ShareState;
+import io.kagami.mirror.core.offsets.ShareState.Delivery;
+import io.kagami.mirror.core.offsets.ShareState.Range;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -3,7 +3,7 @@ package io.kagami.sim.mirror.swarm;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.sync.configs.core.ConfigRules;
+import io.kagami.mirror.core.configs.ConfigRules;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.sim.client.RequestFailed;
 import io.kagami.sim.mirror.MirrorWorld;

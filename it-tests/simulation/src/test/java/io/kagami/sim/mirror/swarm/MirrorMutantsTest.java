@@ -193,7 +193,7 @@ class MirrorMutantsTest extends MutantSuite {
                     "synced offsets go back",
                     Invariant.SYNCED_OFFSETS,
                     Scenario.LOCAL_COMMIT_AHEAD::run,
-                    edit("mirror/sync/offsets/core/GroupRules", "ahead && changed", "ahead")),
+                    edit("mirror/core/offsets/GroupRules", "ahead && changed", "ahead")),
             mutant(
                     "the log start follows beyond the log end",
                     Invariant.NO_SILENT_GAP,

@@ -1,10 +1,10 @@
 package io.kagami.sim.mirror.swarm;
 
-import io.kagami.mirror.core.Mark;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Lifecycle;
+import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
@@ -426,9 +426,10 @@ public final class MirrorSwarm {
     /** Whether every partition has more replicas than its minimum ISR, and another node is known to have all its records. */
     private boolean survivesLossOf(Node node) {
         ClusterImage image = world.auditor.image();
-        return image.topics().values().stream().allMatch(topic -> topic.partitionImages().stream()
-                .allMatch(partition ->
-                        partition.replicationFactor() > image.policy(topic).minIsr(partition)
+        return image.topics().values().stream()
+                .allMatch(topic -> topic.partitionImages().stream()
+                        .allMatch(partition -> partition.replicationFactor()
+                                        > image.policy(topic).minIsr(partition)
                                 && Stream.concat(partition.isr().stream(), partition.elr().stream())
                                         .anyMatch(id -> id != node.id())));
     }

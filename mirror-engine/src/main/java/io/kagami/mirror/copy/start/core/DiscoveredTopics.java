@@ -1,6 +1,7 @@
 package io.kagami.mirror.copy.start.core;
 
 import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.core.copy.StartPosition;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.Set;

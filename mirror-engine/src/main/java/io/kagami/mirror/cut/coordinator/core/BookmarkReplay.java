@@ -2,15 +2,15 @@ package io.kagami.mirror.cut.coordinator.core;
 
 import io.kagami.mirror.core.CutEntries;
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.cut.GroupOffsets;
+import io.kagami.mirror.core.cut.Piece;
+import io.kagami.mirror.core.offsets.GroupPosition;
 import io.kagami.mirror.core.packed.Codec;
 import io.kagami.mirror.core.packed.GroupPartition;
 import io.kagami.mirror.cut.coordinator.core.CutOffsets.Write;
-import io.kagami.mirror.cut.core.GroupOffsets;
-import io.kagami.mirror.cut.core.Piece;
 import io.kagami.mirror.ports.InternalRecords.OffsetRecord;
 import io.kagami.mirror.ports.InternalRecords.StateRecord;
 import io.kagami.mirror.ports.InternalRecords.Step;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

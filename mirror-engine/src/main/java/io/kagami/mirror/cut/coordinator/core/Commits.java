@@ -2,7 +2,7 @@ package io.kagami.mirror.cut.coordinator.core;
 
 import io.kagami.mirror.core.CutEntries;
 import io.kagami.mirror.core.PartitionName;
-import io.kagami.mirror.cut.core.Piece;
+import io.kagami.mirror.core.cut.Piece;
 import io.kagami.mirror.ports.InternalRecords;
 import io.kagami.mirror.ports.InternalRecords.StateRecord;
 import io.kagami.protocol.status.Notice;

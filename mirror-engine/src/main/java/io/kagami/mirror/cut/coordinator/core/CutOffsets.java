@@ -2,14 +2,14 @@ package io.kagami.mirror.cut.coordinator.core;
 
 import io.kagami.mirror.core.CutEntries;
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.cut.GroupOffsets;
+import io.kagami.mirror.core.cut.GroupRows;
+import io.kagami.mirror.core.offsets.GroupPosition;
 import io.kagami.mirror.core.packed.Codec;
 import io.kagami.mirror.core.packed.GroupPartition;
 import io.kagami.mirror.core.packed.GroupTopic;
 import io.kagami.mirror.core.packed.OffsetMap;
-import io.kagami.mirror.cut.core.GroupOffsets;
-import io.kagami.mirror.cut.core.GroupRows;
 import io.kagami.mirror.ports.InternalRecords.OffsetRecord;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;

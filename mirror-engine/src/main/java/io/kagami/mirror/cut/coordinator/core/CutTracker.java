@@ -1,12 +1,12 @@
 package io.kagami.mirror.cut.coordinator.core;
 
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.cut.LogScan;
+import io.kagami.mirror.core.cut.Piece;
+import io.kagami.mirror.core.offsets.GroupPosition;
 import io.kagami.mirror.core.packed.GroupPartition;
-import io.kagami.mirror.cut.core.LogScan;
-import io.kagami.mirror.cut.core.Piece;
 import io.kagami.mirror.ports.InternalRecords.OffsetRecord;
 import io.kagami.mirror.ports.InternalRecords.StateRecord;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;

@@ -1,10 +1,10 @@
 package io.kagami.mirror.cut.coordinator.core;
 
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.cut.GroupOffsets;
 import io.kagami.mirror.core.packed.Codec;
 import io.kagami.mirror.core.packed.GroupPartition;
 import io.kagami.mirror.core.packed.OffsetMap;
-import io.kagami.mirror.cut.core.GroupOffsets;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;

@@ -2,8 +2,8 @@ package io.kagami.mirror.cut.coordinator.core;
 
 import io.kagami.mirror.core.Cuts;
 import io.kagami.mirror.core.PartitionName;
-import io.kagami.mirror.cut.core.PartitionCut;
-import io.kagami.mirror.cut.core.Piece;
+import io.kagami.mirror.core.cut.PartitionCut;
+import io.kagami.mirror.core.cut.Piece;
 import io.kagami.mirror.ports.InternalRecords;
 import java.util.HashMap;
 import java.util.List;

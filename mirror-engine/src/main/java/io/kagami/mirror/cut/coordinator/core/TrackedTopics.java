@@ -1,13 +1,13 @@
 package io.kagami.mirror.cut.coordinator.core;
 
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.cut.PartitionCut;
+import io.kagami.mirror.core.offsets.GroupPosition;
 import io.kagami.mirror.cut.coordinator.core.TrackedLog.Origin;
 import io.kagami.mirror.cut.coordinator.core.TrackedTopic.Phase;
-import io.kagami.mirror.cut.core.PartitionCut;
 import io.kagami.mirror.cut.core.TopicStanding;
 import io.kagami.mirror.cut.core.TopicStanding.Place;
 import io.kagami.mirror.ports.InternalRecords;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.BitSet;

@@ -1,12 +1,12 @@
 package io.kagami.mirror.cut.coordinator.core;
 
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.offsets.GroupPosition;
 import io.kagami.mirror.core.packed.Codec;
 import io.kagami.mirror.core.packed.GroupPartition;
 import io.kagami.mirror.core.packed.GroupTopic;
 import io.kagami.mirror.core.packed.OffsetMap;
 import io.kagami.mirror.cut.coordinator.core.CutOffsets.Write;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;

@@ -1,7 +1,7 @@
 package io.kagami.mirror.failover.stop.core;
 
 import io.kagami.mirror.core.Phase;
-import io.kagami.mirror.failover.core.Drain;
+import io.kagami.mirror.core.failover.Drain;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.EndOffsets.End;
 import io.kagami.mirror.status.PartitionStatus;

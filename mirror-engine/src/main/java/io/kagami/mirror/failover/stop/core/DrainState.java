@@ -1,6 +1,6 @@
 package io.kagami.mirror.failover.stop.core;
 
-import io.kagami.mirror.failover.core.Drain;
+import io.kagami.mirror.core.failover.Drain;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.protocol.status.Notice;
 import java.util.Collection;

@@ -1,10 +1,10 @@
 package io.kagami.mirror.failover.stop.core;
 
-import io.kagami.mirror.copy.align.core.CopyBack;
 import io.kagami.mirror.core.LastPosition;
-import io.kagami.mirror.failover.core.OffsetGap;
+import io.kagami.mirror.core.copy.CopyBack;
+import io.kagami.mirror.core.failover.OffsetGap;
+import io.kagami.mirror.core.failover.StopFigures;
 import io.kagami.mirror.failover.core.ReceiptGroups;
-import io.kagami.mirror.failover.core.StopFigures;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPartitions.StopMarks;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;

@@ -1,8 +1,8 @@
 package io.kagami.mirror.push.coordinator.core;
 
+import io.kagami.mirror.core.push.Push.Stage;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.ports.MirrorPartition;
-import io.kagami.mirror.push.core.Push.Stage;
 import io.kagami.mirror.status.PushStatus;
 import io.kagami.protocol.status.MirrorOperation;
 import io.kagami.protocol.status.Notice;

@@ -1,8 +1,8 @@
 package io.kagami.mirror.push.coordinator.core;
 
+import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
-import io.kagami.mirror.push.core.Push;
 import java.util.Optional;
 import org.apache.kafka.common.Uuid;
 

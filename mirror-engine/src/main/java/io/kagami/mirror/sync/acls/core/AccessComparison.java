@@ -1,5 +1,8 @@
 package io.kagami.mirror.sync.acls.core;
 
+import io.kagami.mirror.core.acls.AclScope;
+import io.kagami.mirror.core.acls.DestinationAcls;
+import io.kagami.mirror.core.acls.SourceAcls;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclDecision;
@@ -125,8 +128,9 @@ public record AccessComparison(
             if (!unproven.isEmpty()) {
                 Map<String, List<Acl>> there = byPrincipal(onSource.covering(name));
                 Map<String, List<Acl>> here = byPrincipal(onDestination.covering(name));
-                unproven.stream().filter(acl -> opens(acl, there, here)).forEach(acl -> listOf(acl)
-                        .add(acl));
+                unproven.stream()
+                        .filter(acl -> opens(acl, there, here))
+                        .forEach(acl -> listOf(acl).add(acl));
             }
         }
     }

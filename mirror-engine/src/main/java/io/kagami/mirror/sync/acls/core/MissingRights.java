@@ -1,5 +1,7 @@
 package io.kagami.mirror.sync.acls.core;
 
+import io.kagami.mirror.core.acls.AclScope;
+import io.kagami.mirror.core.acls.DestinationAcls;
 import io.kagami.mirror.sync.acls.core.AccessComparison.Resource;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclDecision;

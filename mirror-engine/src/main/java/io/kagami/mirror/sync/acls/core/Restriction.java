@@ -1,5 +1,6 @@
 package io.kagami.mirror.sync.acls.core;
 
+import io.kagami.mirror.core.acls.SourceAcls;
 import java.util.Optional;
 
 /** How a source keeps clients from its data. */

@@ -1,11 +1,15 @@
 package io.kagami.mirror.sync.configs.core;
 
-import static io.kagami.mirror.sync.configs.core.ConfigRules.COMPACT;
-import static io.kagami.mirror.sync.configs.core.ConfigRules.DELETE;
-import static io.kagami.mirror.sync.configs.core.ConfigRules.rules;
-import static io.kagami.mirror.sync.configs.core.RetentionRules.POLICY;
-import static io.kagami.mirror.sync.configs.core.RetentionRules.SOURCE_POLICY;
+import static io.kagami.mirror.core.configs.ConfigRules.COMPACT;
+import static io.kagami.mirror.core.configs.ConfigRules.DELETE;
+import static io.kagami.mirror.core.configs.ConfigRules.rules;
+import static io.kagami.mirror.core.configs.RetentionRules.POLICY;
+import static io.kagami.mirror.core.configs.RetentionRules.SOURCE_POLICY;
 
+import io.kagami.mirror.core.configs.DestinationConfigs;
+import io.kagami.mirror.core.configs.EffectiveConfigs;
+import io.kagami.mirror.core.configs.HeldRecords;
+import io.kagami.mirror.core.configs.RetentionRules;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;

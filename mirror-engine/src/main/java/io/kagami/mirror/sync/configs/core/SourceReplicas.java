@@ -1,5 +1,7 @@
 package io.kagami.mirror.sync.configs.core;
 
+import io.kagami.mirror.core.configs.DestinationConfigs;
+import io.kagami.mirror.core.configs.RetentionRules;
 import java.util.Map;
 import java.util.OptionalInt;
 

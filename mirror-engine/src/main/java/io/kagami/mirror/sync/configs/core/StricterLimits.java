@@ -1,5 +1,8 @@
 package io.kagami.mirror.sync.configs.core;
 
+import io.kagami.mirror.core.configs.ConfigRules;
+import io.kagami.mirror.core.configs.DestinationConfigs;
+import io.kagami.mirror.core.configs.RetentionRules;
 import java.util.stream.Stream;
 
 /**

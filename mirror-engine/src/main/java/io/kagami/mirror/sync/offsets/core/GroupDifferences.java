@@ -7,7 +7,8 @@ import static io.kagami.protocol.ledger.GroupDifference.DESTINATION_ONLY;
 import static io.kagami.protocol.ledger.GroupDifference.GONE;
 import static io.kagami.protocol.ledger.GroupDifference.SKIPPED;
 
-import io.kagami.mirror.sync.offsets.core.SyncedOffset.State;
+import io.kagami.mirror.core.offsets.SyncedOffset;
+import io.kagami.mirror.core.offsets.SyncedOffset.State;
 import io.kagami.protocol.ledger.GroupDifference;
 
 /** Compares a group's offset on the destination with the one that was last read from the source. */

@@ -2,6 +2,7 @@ package io.kagami.mirror.copy.align.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.mirror.core.copy.CopyBack;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;

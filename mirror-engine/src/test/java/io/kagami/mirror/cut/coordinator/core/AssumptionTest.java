@@ -3,7 +3,7 @@ package io.kagami.mirror.cut.coordinator.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Cuts;
-import io.kagami.mirror.cut.core.PartitionCut;
+import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.cut.core.TopicStanding.Place;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;

@@ -2,8 +2,8 @@ package io.kagami.mirror.cut.coordinator.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.mirror.core.offsets.GroupPosition;
 import io.kagami.mirror.core.packed.GroupPartition;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

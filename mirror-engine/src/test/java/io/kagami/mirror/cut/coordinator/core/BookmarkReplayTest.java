@@ -2,12 +2,12 @@ package io.kagami.mirror.cut.coordinator.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.mirror.cut.core.GroupOffsets;
-import io.kagami.mirror.cut.core.Piece;
+import io.kagami.mirror.core.cut.GroupOffsets;
+import io.kagami.mirror.core.cut.Piece;
+import io.kagami.mirror.core.offsets.GroupPosition;
 import io.kagami.mirror.ports.InternalRecords.OffsetRecord;
 import io.kagami.mirror.ports.InternalRecords.StateRecord;
 import io.kagami.mirror.ports.InternalRecords.Step;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import java.util.Map;

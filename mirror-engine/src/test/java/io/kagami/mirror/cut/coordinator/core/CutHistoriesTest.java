@@ -3,10 +3,10 @@ package io.kagami.mirror.cut.coordinator.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.cut.GroupOffsets;
+import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.cut.coordinator.core.Source.Entry;
-import io.kagami.mirror.cut.core.GroupOffsets;
 import io.kagami.mirror.cut.core.Header.Kind;
-import io.kagami.mirror.cut.core.PartitionCut;
 import io.kagami.mirror.cut.core.TailScan;
 import io.kagami.mirror.cut.core.TopicStanding;
 import io.kagami.mirror.cut.core.TopicStanding.Place;

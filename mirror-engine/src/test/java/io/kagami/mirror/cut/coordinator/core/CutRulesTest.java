@@ -3,10 +3,10 @@ package io.kagami.mirror.cut.coordinator.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.PartitionName;
-import io.kagami.mirror.cut.core.GroupOffsets;
-import io.kagami.mirror.cut.core.PartitionCut;
+import io.kagami.mirror.core.cut.GroupOffsets;
+import io.kagami.mirror.core.cut.PartitionCut;
+import io.kagami.mirror.core.offsets.GroupPosition;
 import io.kagami.mirror.ports.InternalRecords.Step;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import java.util.Map;

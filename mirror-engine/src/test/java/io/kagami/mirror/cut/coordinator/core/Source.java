@@ -1,13 +1,13 @@
 package io.kagami.mirror.cut.coordinator.core;
 
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.offsets.GroupPosition;
 import io.kagami.mirror.cut.core.Header;
 import io.kagami.mirror.cut.core.Header.Kind;
 import io.kagami.mirror.ports.InternalRecords;
 import io.kagami.mirror.ports.InternalRecords.OffsetRecord;
 import io.kagami.mirror.ports.InternalRecords.StateRecord;
 import io.kagami.mirror.ports.InternalRecords.Step;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;

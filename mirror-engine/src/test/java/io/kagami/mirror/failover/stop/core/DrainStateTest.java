@@ -2,7 +2,7 @@ package io.kagami.mirror.failover.stop.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.mirror.failover.core.Drain;
+import io.kagami.mirror.core.failover.Drain;
 import io.kagami.mirror.failover.stop.core.DrainRound.Partition;
 import io.kagami.mirror.failover.stop.core.DrainRound.Topic;
 import io.kagami.mirror.failover.stop.core.DrainState.Step;

@@ -2,19 +2,19 @@ package io.kagami.mirror.failover.stop.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.mirror.copy.align.core.CopyBack;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.copy.CopyBack;
+import io.kagami.mirror.core.failover.OffsetGap;
+import io.kagami.mirror.core.failover.StopFigures;
+import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.core.role.TopicRole;
-import io.kagami.mirror.failover.core.OffsetGap;
 import io.kagami.mirror.failover.core.ReceiptGroups;
 import io.kagami.mirror.failover.core.ReceiptText;
-import io.kagami.mirror.failover.core.StopFigures;
 import io.kagami.mirror.failover.stop.core.ReceiptDraft.Partition;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPartitions.StopMarks;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
-import io.kagami.mirror.push.core.Push;
 import io.kagami.mirror.status.Statuses;
 import io.kagami.mirror.status.StopReport;
 import io.kagami.protocol.ledger.LeftOut;

@@ -2,11 +2,11 @@ package io.kagami.mirror.push.coordinator.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.mirror.core.push.Push;
+import io.kagami.mirror.core.push.Push.Stage;
+import io.kagami.mirror.core.push.PushProgress;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.push.coordinator.core.HandoverState.Step;
-import io.kagami.mirror.push.core.Push;
-import io.kagami.mirror.push.core.Push.Stage;
-import io.kagami.mirror.push.core.PushProgress;
 import io.kagami.mirror.status.PushStatus;
 import io.kagami.mirror.status.Statuses;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;

@@ -2,6 +2,9 @@ package io.kagami.mirror.push.coordinator.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.mirror.core.push.Push;
+import io.kagami.mirror.core.push.Push.Stage;
+import io.kagami.mirror.core.push.PushProgress;
 import io.kagami.mirror.core.role.TopicRole;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -9,9 +12,6 @@ import io.kagami.mirror.push.coordinator.core.StartState.Outcome;
 import io.kagami.mirror.push.coordinator.core.StartState.Plan;
 import io.kagami.mirror.push.coordinator.core.StartState.Step;
 import io.kagami.mirror.push.coordinator.core.StartState.Stored;
-import io.kagami.mirror.push.core.Push;
-import io.kagami.mirror.push.core.Push.Stage;
-import io.kagami.mirror.push.core.PushProgress;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;

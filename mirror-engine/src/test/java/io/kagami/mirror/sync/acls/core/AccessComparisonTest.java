@@ -2,6 +2,7 @@ package io.kagami.mirror.sync.acls.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.mirror.core.acls.AclTexts;
 import io.kagami.protocol.acl.Acl;
 import java.util.List;
 import java.util.Set;

@@ -2,6 +2,7 @@ package io.kagami.mirror.sync.acls.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.mirror.core.acls.SourceAcls;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclMessages.Listing;
 import io.kagami.protocol.acl.AclResource;
@@ -12,10 +13,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class RestrictionTest {
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
             # source      | mirror logs in | open cluster is enough | logins are enough
             no authorizer | false          | true                   | true
             no ACL        | false          | true                   | true

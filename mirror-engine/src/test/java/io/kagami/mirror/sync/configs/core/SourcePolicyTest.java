@@ -1,11 +1,16 @@
 package io.kagami.mirror.sync.configs.core;
 
-import static io.kagami.mirror.sync.configs.core.RetentionRules.COMPACTION_HELD;
-import static io.kagami.mirror.sync.configs.core.RetentionRules.POLICY;
-import static io.kagami.mirror.sync.configs.core.RetentionRules.SOURCE_POLICY;
-import static io.kagami.mirror.sync.configs.core.RetentionRules.START_HELD;
+import static io.kagami.mirror.core.configs.RetentionRules.COMPACTION_HELD;
+import static io.kagami.mirror.core.configs.RetentionRules.POLICY;
+import static io.kagami.mirror.core.configs.RetentionRules.SOURCE_POLICY;
+import static io.kagami.mirror.core.configs.RetentionRules.START_HELD;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.mirror.core.configs.ConfigRules;
+import io.kagami.mirror.core.configs.DestinationConfigs;
+import io.kagami.mirror.core.configs.EffectiveConfigs;
+import io.kagami.mirror.core.configs.HeldRecords;
+import io.kagami.mirror.core.configs.RetentionRules;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

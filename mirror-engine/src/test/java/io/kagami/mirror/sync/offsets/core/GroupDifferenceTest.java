@@ -2,7 +2,8 @@ package io.kagami.mirror.sync.offsets.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.mirror.sync.offsets.core.SyncedOffset.State;
+import io.kagami.mirror.core.offsets.SyncedOffset;
+import io.kagami.mirror.core.offsets.SyncedOffset.State;
 import io.kagami.protocol.ledger.GroupDifference;
 import io.kagami.protocol.status.StatusCode;
 import org.junit.jupiter.api.Test;

@@ -2,8 +2,8 @@ package io.kagami.mirror.undo.coordinator.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.mirror.core.push.SavedTarget;
 import io.kagami.mirror.core.role.TopicRole.Trigger;
-import io.kagami.mirror.push.core.SavedTarget;
 import io.kagami.mirror.undo.coordinator.core.UndoState.Admission;
 import io.kagami.mirror.undo.coordinator.core.UndoState.Outcome;
 import io.kagami.mirror.undo.coordinator.core.UndoState.Step;
