@@ -23,7 +23,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 
 /** Runs {@code kagami move} on one directory, as a script does. */
-public record MoveRun(Path dir) {
+public record MoveRun(Path dir, Path distribution) {
     static final int CAUGHT_UP = 3;
     private static final Duration PATIENCE = Duration.ofMinutes(3);
 
@@ -62,13 +62,17 @@ public record MoveRun(Path dir) {
         }
     }
 
+    public MoveRun(Path dir) {
+        this(dir, Checkout.distribution());
+    }
+
     public static MoveRun fresh(String name) {
         return new MoveRun(TestDirs.fresh("move-" + name));
     }
 
     private List<String> command(String... options) {
         List<String> command = new ArrayList<>(List.of(
-                Checkout.distribution().resolve("bin/kagami").toString(), "move", "--json", "--dir", dir.toString()));
+                distribution.resolve("bin/kagami").toString(), "move", "--json", "--dir", dir.toString()));
         command.addAll(List.of(options));
         return command;
     }
