@@ -71,8 +71,8 @@ public record MoveRun(Path dir, Path distribution) {
     }
 
     private List<String> command(String... options) {
-        List<String> command = new ArrayList<>(List.of(
-                distribution.resolve("bin/kagami").toString(), "move", "--json", "--dir", dir.toString()));
+        List<String> command = new ArrayList<>(
+                List.of(distribution.resolve("bin/kagami").toString(), "move", "--json", "--dir", dir.toString()));
         command.addAll(List.of(options));
         return command;
     }

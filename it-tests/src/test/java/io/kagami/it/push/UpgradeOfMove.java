@@ -38,8 +38,12 @@ class UpgradeOfMove {
             old.begin(from, to, "all").caughtUp();
             old.run("--finish", "--topics", "finished").finished();
             try (GroupMember member = new GroupMember(
-                    from, "copying", "classic", (consumer, listener) -> consumer.subscribe(List.of("copying"), listener))) {
-                Eventually.within(Duration.ofMinutes(1)).until(() -> !member.assigned().isEmpty());
+                    from,
+                    "copying",
+                    "classic",
+                    (consumer, listener) -> consumer.subscribe(List.of("copying"), listener))) {
+                Eventually.within(Duration.ofMinutes(1))
+                        .until(() -> !member.assigned().isEmpty());
                 Fill.batches(from, "copying", 2, 5);
                 Process waiting = old.spawn("--finish");
                 try {
@@ -56,8 +60,12 @@ class UpgradeOfMove {
 
             assertMoved(from, to, "finished", "copying");
             for (String topic : TOPICS) {
-                assertThat(MoveRun.committed(to, topic).get(new TopicPartition(topic, 0)).offset())
-                        .isEqualTo(MoveRun.committed(from, topic).get(new TopicPartition(topic, 0)).offset());
+                assertThat(MoveRun.committed(to, topic)
+                                .get(new TopicPartition(topic, 0))
+                                .offset())
+                        .isEqualTo(MoveRun.committed(from, topic)
+                                .get(new TopicPartition(topic, 0))
+                                .offset());
                 assertThat(MoveRun.config(to, topic, "retention.ms")).isEqualTo("900000000");
             }
         }

@@ -11,7 +11,6 @@ import io.kagami.mirror.MirrorFixture;
 import io.kagami.mirror.core.Flag;
 import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.core.OperationRequest;
-import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.configs.RetentionRules;
 import io.kagami.mirror.core.role.TopicRole;
@@ -245,9 +244,9 @@ class AcceptCommandTest {
 
     @ParameterizedTest
     @CsvSource({"FORCE, ledger end 25", "EXPIRED, ''"})
-    void ofARangeThatHasGrownOnlyAnOperatorRemovesTheListedPart(Permit permit, String expected) {
+    void ofARangeThatHasGrownOnlyAnOperatorRemovesTheListedPart(String flag, String expected) {
         keep("a", 20, 25, Purpose.of(KeptItem.Cause.UNREAD_DELETED));
-        Operation operation = request(permit);
+        Operation operation = request(Flag.named(flag));
         ranges.clear();
         keep("a", 20, 30, Purpose.of(KeptItem.Cause.UNREAD_DELETED));
         assertThat(run(operation)).isEqualTo(expected);

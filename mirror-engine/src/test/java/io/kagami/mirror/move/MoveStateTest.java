@@ -59,7 +59,9 @@ class MoveStateTest {
     void aFailedTopicLetsTheOthersCatchUpButNotFinish() {
         Copied caughtUp = copied(List.of("a"), true, FAILURE, 0);
 
-        assertThat(copying(Option.FINISH).afterCopy(copied(List.of("a"), false, FAILURE, 0), false, 0).step())
+        assertThat(copying(Option.FINISH)
+                        .afterCopy(copied(List.of("a"), false, FAILURE, 0), false, 0)
+                        .step())
                 .isEqualTo(Step.COPY);
         assertThat(copying().afterCopy(caughtUp, true, 0).step()).isEqualTo(Step.AWAIT_OPERATOR);
         assertThat(errors(copying().afterCopy(caughtUp, false, 0))).containsExactly("ERROR");
@@ -73,9 +75,13 @@ class MoveStateTest {
         Copied caughtUp = copied(TOPICS, true, List.of(), 0);
         MoveState prompt = copying().afterCopy(caughtUp, true, 0);
 
-        assertThat(prompt.afterOperator(Reply.NONE, GROUP, 0).afterCopy(caughtUp, true, 0).step())
+        assertThat(prompt.afterOperator(Reply.NONE, GROUP, 0)
+                        .afterCopy(caughtUp, true, 0)
+                        .step())
                 .isEqualTo(Step.AWAIT_OPERATOR);
-        assertThat(prompt.afterOperator(Reply.FINISH, GROUP, 0).afterCopy(caughtUp, true, 0).step())
+        assertThat(prompt.afterOperator(Reply.FINISH, GROUP, 0)
+                        .afterCopy(caughtUp, true, 0)
+                        .step())
                 .isEqualTo(Step.AWAIT_APPLICATIONS);
         assertThat(prompt.afterOperator(Reply.LEAVE, GROUP, 0).end())
                 .isEqualTo(new End(State.CAUGHT_UP, TOPICS, GROUP, List.of()));
@@ -83,9 +89,13 @@ class MoveStateTest {
 
     @Test
     void aHandoverNeedsNoUsersADrainAndAProof() {
-        assertThat(awaiting().afterApplications(new MoveState.Applications(List.of(), GROUP, true), 0).step())
+        assertThat(awaiting()
+                        .afterApplications(new MoveState.Applications(List.of(), GROUP, true), 0)
+                        .step())
                 .isEqualTo(Step.COPY);
-        assertThat(awaiting().afterApplications(new MoveState.Applications(List.of(), Users.NONE, false), 0).step())
+        assertThat(awaiting()
+                        .afterApplications(new MoveState.Applications(List.of(), Users.NONE, false), 0)
+                        .step())
                 .isEqualTo(Step.DRAIN);
         MoveState proving = awaiting().afterApplications(new MoveState.Applications(List.of(), Users.NONE, true), 0);
 
@@ -99,7 +109,8 @@ class MoveStateTest {
         MoveState repeated = awaiting().afterHandover(FAILURE, List.of(), 0);
 
         assertThat(repeated.step()).isEqualTo(Step.COPY);
-        assertThat(errors(repeated.afterProof(false, List.of(), TIMEOUT_MS + 1))).containsExactly("NO_PROGRESS", "ERROR");
+        assertThat(errors(repeated.afterProof(false, List.of(), TIMEOUT_MS + 1)))
+                .containsExactly("NO_PROGRESS", "ERROR");
         assertThat(errors(awaiting().afterHandover(FAILURE, FAILURE, 0))).containsExactly("ERROR");
     }
 
@@ -109,7 +120,9 @@ class MoveStateTest {
         MoveState reopening = waiting.afterSearch(new Late(true, List.of("b")), 0);
 
         assertThat(waiting.step()).isEqualTo(Step.COPY);
-        assertThat(waiting.afterSearch(new Late(true, List.of()), TIMEOUT_MS + 1).step()).isEqualTo(Step.CONFIRM);
+        assertThat(waiting.afterSearch(new Late(true, List.of()), TIMEOUT_MS + 1)
+                        .step())
+                .isEqualTo(Step.CONFIRM);
         assertThat(reopening.step()).isEqualTo(Step.REOPEN);
         assertThat(reopening.round().next()).containsExactly("b");
     }
@@ -120,8 +133,15 @@ class MoveStateTest {
         MoveState retrying = copying().afterOutage("down", TIMEOUT_MS).orElseThrow();
 
         assertThat(retrying.step()).isEqualTo(Step.COPY);
-        assertThat(retrying.afterOutage("down", TIMEOUT_MS + 1).orElseThrow().end().state()).isEqualTo(State.FAILED);
-        assertThat(retrying.again(TIMEOUT_MS).afterOutage("down", TIMEOUT_MS + 1).orElseThrow().step())
+        assertThat(retrying.afterOutage("down", TIMEOUT_MS + 1)
+                        .orElseThrow()
+                        .end()
+                        .state())
+                .isEqualTo(State.FAILED);
+        assertThat(retrying.again(TIMEOUT_MS)
+                        .afterOutage("down", TIMEOUT_MS + 1)
+                        .orElseThrow()
+                        .step())
                 .isEqualTo(Step.COPY);
     }
 }

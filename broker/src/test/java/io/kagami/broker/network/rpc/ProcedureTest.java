@@ -2,6 +2,7 @@ package io.kagami.broker.network.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.mirror.core.Flag;
 import io.kagami.mirror.core.offsets.GroupPosition;
 import io.kagami.mirror.core.offsets.ShareState;
 import java.lang.reflect.Constructor;
@@ -78,6 +79,7 @@ class ProcedureTest {
             case "long", "Long" -> (long) next;
             case "double" -> next / 3.0;
             case "String" -> "鏡" + next;
+            case "Flag" -> Flag.all().get(next % Flag.all().size());
             case "Uuid" -> new Uuid(-next, next);
             case "PartitionState" -> ((EncodedState) sampleRecord(EncodedState.class)).decode();
             case "ByteBuffer" -> ByteBuffer.wrap(new byte[] {1, -1, -2, 4}, 1, 2);

@@ -163,12 +163,15 @@ class MovePlanTest {
 
     @Test
     void aPowerFailureAtTheFirstStartLeavesAUsableDirectory() {
-        Seeds.range(12).forEach(seed -> World.run(seed, simulated -> {
-            MoveWorld world = new MoveWorld(simulated);
-            world.machine.crashAt(6, world.machine::losePower);
-            assertThat(world.start(new Selection(ALL, List.of()), MoveWorld.TIMEOUT_MS, YES).await()).isEmpty();
+        Seeds.range(12)
+                .forEach(seed -> World.run(seed, simulated -> {
+                    MoveWorld world = new MoveWorld(simulated);
+                    world.machine.crashAt(6, world.machine::losePower);
+                    assertThat(world.start(new Selection(ALL, List.of()), MoveWorld.TIMEOUT_MS, YES)
+                                    .await())
+                            .isEmpty();
 
-            assertThat(errors(world.run(ALL, YES))).containsExactly("NO_TOPIC");
-        }));
+                    assertThat(errors(world.run(ALL, YES))).containsExactly("NO_TOPIC");
+                }));
     }
 }
