@@ -50,7 +50,7 @@ public final class LeaderReader {
     }
 
     /** A failure that no retry can fix. */
-    private static class Permanent extends Refused {
+    static class Permanent extends Refused {
         private static final long serialVersionUID = 1L;
 
         Permanent(String message) {
