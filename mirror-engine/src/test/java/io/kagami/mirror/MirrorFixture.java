@@ -1,5 +1,6 @@
 package io.kagami.mirror;
 
+import static io.kagami.mirror.MirrorFixture.TOPIC_ID;
 import static io.kagami.mirror.Ports.port;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
@@ -20,10 +21,12 @@ import io.kagami.mirror.meters.MirrorMeters;
 import io.kagami.mirror.peer.LeaderCalls;
 import io.kagami.mirror.peer.MirrorPeers;
 import io.kagami.mirror.peer.PartitionLeaders;
+import io.kagami.mirror.ports.BackupPoints;
 import io.kagami.mirror.ports.BrokerPorts;
 import io.kagami.mirror.ports.FailoverStore;
 import io.kagami.mirror.ports.InternalRecords;
 import io.kagami.mirror.ports.Leadership;
+import io.kagami.mirror.ports.LocalAcls;
 import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
@@ -39,7 +42,10 @@ import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.Statuses;
+import io.kagami.mirror.sync.Syncs;
+import io.kagami.mirror.sync.configs.ConfigSync;
 import io.kagami.protocol.Causes;
+import io.kagami.protocol.client.ClusterClient;
 import io.kagami.protocol.status.StatusCode;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.ByteBuffer;
@@ -58,6 +64,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 /** The mirror "m" on a single node with a {@link ManualLoop}. A test adds the methods of the ports that it needs, by name. */
@@ -100,6 +107,7 @@ public final class MirrorFixture {
     public final Map<String, Function<Object[], Object>> cluster = new HashMap<>();
     public final Map<String, Function<Object[], Object>> local = new HashMap<>();
     public final Map<String, Function<Object[], Object>> saved = new HashMap<>();
+    public final Map<String, Function<Object[], Object>> points = new HashMap<>();
     public final Map<String, Function<Object[], Object>> journal = new HashMap<>();
     public final Map<String, Function<Object[], Object>> ledger = new HashMap<>();
     public final Map<String, Function<Object[], Object>> groups = new HashMap<>();
@@ -183,7 +191,7 @@ public final class MirrorFixture {
                 port(FailoverStore.class, failovers),
                 port(InternalRecords.class, internalRecords),
                 port(SavedRanges.class, saved),
-                null);
+                port(BackupPoints.class, points));
         mirror = new LeaderContext(
                 "m",
                 new Settings(MirrorConfig.parse(configs), EngineOptions.DEFAULT),
@@ -225,6 +233,45 @@ public final class MirrorFixture {
     public void configure(String key, String value) {
         configs.put(key, value);
         mirror.settings().change(MirrorConfig.parse(configs));
+    }
+
+    /** Gives the node the policy of {@code kagami move}. */
+    public void makeBuffer() {
+        EngineOptions now = mirror.options();
+        mirror.settings()
+                .change(new EngineOptions(
+                        now.refreshIntervalMs(),
+                        now.adaptsRefresh(),
+                        now.fetchersPerBroker(),
+                        now.retry(),
+                        now.inFlightBytesMax(),
+                        now.frameBytesMax(),
+                        now.bytesPerSecond(),
+                        now.sourceHosts(),
+                        now.extraConnections(),
+                        1 << 30,
+                        now.cutBytes()));
+    }
+
+    /** The node gets no authorizer. */
+    public Syncs newSyncs() {
+        cluster.put("acls", any -> port(LocalAcls.class, "hasAuthorizer", none -> false));
+        return new Syncs(mirror, source, leaders, new ConfigSync(mirror, source, leaders), loop::elapsedMs);
+    }
+
+    /** As {@link #source}, but these methods of its {@link ClusterClient} replace the stub's. */
+    public SourceCluster sourceWith(Map<String, Function<Object[], Object>> methods) {
+        Map<String, Function<Object[], Object>> all = new HashMap<>(Map.of(
+                "metadata", any -> client.metadata(null),
+                "lastMetadata", any -> client.lastMetadata(),
+                "send", arguments -> client.sendToAny((ApiMessage) arguments[1]),
+                "sendToAny", arguments -> client.sendToAny((ApiMessage) arguments[0]),
+                "connect", any -> client.connect(1),
+                "coordinator", any -> client.coordinator((byte) 0, "")));
+        all.putAll(methods);
+        SourceCluster other = new SourceCluster(mirror, port(ClusterClient.class, all), "source", clusterId -> {});
+        result(other.metadata(null));
+        return other;
     }
 
     /** Creates or replaces the topic on both clusters. */

@@ -1,6 +1,7 @@
 package io.kagami.mirror.operation;
 
 import io.kagami.mirror.core.OperationRequest;
+import io.kagami.mirror.core.StoredOperation;
 import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.status.MirrorOperation;
@@ -13,6 +14,17 @@ public final class Operations {
 
     public static Operation begin(MirrorExecutor clock, OperationRequest request) {
         return new Operation(clock, request, null);
+    }
+
+    /** As an earlier coordinator has stored it at this index of the metadata. */
+    public static Operation resume(MirrorExecutor clock, OperationRequest request, long ageMs, long index) {
+        return new Operation(clock, request, stored(request, clock.nowMs() - ageMs, index));
+    }
+
+    public static StoredOperation stored(OperationRequest request, long createdAtMs, long index) {
+        MirrorOperation status = new MirrorOperation(
+                request.id(), request.kind(), createdAtMs, MirrorOperation.State.CHECKING, 0, 0, 0, null, null);
+        return new StoredOperation(status, request, index);
     }
 
     /** Ends the operation. */

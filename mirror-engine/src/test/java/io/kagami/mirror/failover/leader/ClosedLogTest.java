@@ -1,71 +1,24 @@
 package io.kagami.mirror.failover.leader;
 
-import static io.kagami.mirror.MirrorFixture.PARTITION;
-import static io.kagami.mirror.Ports.port;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kagami.log.core.BatchHeader;
-import io.kagami.log.core.Removal;
 import io.kagami.mirror.MirrorFixture;
 import io.kagami.mirror.TemporaryLog;
-import io.kagami.mirror.copy.leader.LedPartition;
-import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.LocalCluster;
-import io.kagami.mirror.ports.LocalPartitions.Position;
-import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.protocol.Errors;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class ClosedLogTest {
     private final MirrorFixture fixture = new MirrorFixture();
-    private long action;
-    private final LedPartition part =
-            port(LedPartition.class, Map.of("id", any -> PARTITION, "action", any -> action, "note", any -> null));
-    private final ClosedLog closed = new ClosedLog(fixture.mirror, part);
-    private final LogRefill refill =
-            new LogRefill(fixture.mirror, new Flow.Gate(fixture.mirror.flow(), 1), part, closed);
-    private final List<String> calls = new ArrayList<>();
-    private Position log = new Position(0, 9, 9, 2, 2, 0);
-
-    @BeforeEach
-    void addLog() {
-        fixture.cluster.put("awaitsUpload", any -> false);
-        fixture.journal.put(
-                "lowerPositions", arguments -> called("lower " + arguments[2]).thenAccept(ignored -> {}));
-        fixture.local.put("position", any -> Optional.of(log));
-        fixture.local.put("force", any -> called("force"));
-        fixture.local.put("raiseLeaderEpoch", arguments -> called("epoch " + arguments[1]));
-        fixture.local.put("remove", arguments -> {
-            Removal removal = (Removal) arguments[1];
-            log = new Position(
-                    removal.offset(),
-                    removal.shape() == Removal.Shape.ALL ? removal.offset() : log.endOffset(),
-                    0,
-                    1,
-                    2,
-                    0);
-            return called(removal.shape() + " " + removal.offset());
-        });
-        fixture.local.put("appendRestored", arguments -> {
-            ByteBuffer batch = (ByteBuffer) arguments[2];
-            log = new Position(log.startOffset(), BatchHeader.lastOffset(batch, batch.position()) + 1, 0, 1, 2, 0);
-            return called("append " + arguments[1] + "@" + BatchHeader.leaderEpoch(batch, batch.position()));
-        });
-    }
-
-    private CompletableFuture<Position> called(String call) {
-        calls.add(call);
-        return completedFuture(log);
-    }
+    private final StoppingLog log = new StoppingLog(fixture, 0, 9);
+    private final ClosedLog closed = new ClosedLog(fixture.mirror, log.part);
+    private final LogRefill refill = new LogRefill(fixture.mirror, log.chunks, log.part, closed);
+    private final List<String> calls = log.calls;
 
     /** Each batch has its offset as its leader epoch, less 3. */
     private CompletableFuture<Void> refill(boolean readable) {
@@ -103,7 +56,7 @@ class ClosedLogTest {
 
     @Test
     void aSupersededStopChangesNoLog() {
-        action++;
+        log.action++;
         assertThat(fixture.error(refill(true))).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
         assertThat(calls).containsExactly("lower 3");
         assertThatThrownBy(closed::position).isInstanceOf(LocalCluster.Refused.class);
@@ -112,7 +65,7 @@ class ClosedLogTest {
     @Test
     void anAppendWaitsForAnUploadForAMinute() {
         fixture.cluster.put("awaitsUpload", any -> true);
-        fixture.local.put("force", any -> called("force at " + fixture.loop.elapsedMs()));
+        fixture.local.put("force", any -> log.called("force at " + fixture.loop.elapsedMs()));
         assertThat(refill(true)).isCompleted();
         assertThat(calls).contains("force at 60000");
     }
