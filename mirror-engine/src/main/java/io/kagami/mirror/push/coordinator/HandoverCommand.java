@@ -123,9 +123,11 @@ final class HandoverCommand implements Runnable {
                         .isPresent();
     }
 
-    /** Finds what would fail later, while the topics are still writable. */
+    /** Finds what would fail later, while the topics are still writable. An earlier coordinator has passed these checks only if it has closed them. */
     private CompletableFuture<Void> check(HandoverGroups groups) {
-        if (open.isEmpty() || !refusals.isEmpty() || operation.isResumed()) {
+        boolean passed = operation.isResumed()
+                && open.stream().allMatch(topic -> topic.push().stage().isReadOnly());
+        if (open.isEmpty() || !refusals.isEmpty() || passed) {
             return completedFuture(null);
         }
         TargetAccess access =
