@@ -155,6 +155,15 @@ class UndoStepsTest {
         assertThat(changes()).isEqualTo(expected);
     }
 
+    @ParameterizedTest
+    @CsvSource({"3, keep 5-9; TAIL 5", "2, keep 5-9; retain; ALL 2"})
+    void aLogThatWasCompactedSinceThePointIsRefilledWhateverItsPolicy(long compactedAtPoint, String expected) {
+        records.log().appendReplicated(0, TemporaryLog.batch(4, 0).build(), 3);
+        rewrite(LogRewrite.of(new Rewind("point", TOPIC_ID, 1_000, 2_000, 2, 5, compactedAtPoint, 0, 0, List.of())));
+
+        assertThat(changes()).isEqualTo(expected);
+    }
+
     @Test
     void theOffsetsOfThePointAreNotUsedAgain() {
         backupEnd = 3;

@@ -268,4 +268,19 @@ class TailSalvageTest {
         assertThat(fixture.error(fixture.run(tails.saved(fixture.topics.get("t")), 1_000)))
                 .isEqualTo(Errors.NETWORK_EXCEPTION);
     }
+
+    @ParameterizedTest
+    @CsvSource({"none, ''", "later stop, save 10-20", "later push, save 15-20", "recreated, save 0-20"})
+    void aStoredTailCountsOnlyForItsStopPushAndSourceTopic(String change, String expected) {
+        salvage();
+        switch (change) {
+            case "later stop" -> fixture.setRole(MirrorFixture.stopped());
+            case "later push" -> push(Push.Stage.OFF, "m", TOPIC_ID);
+            case "recreated" -> fixture.client.putTopic("t", new Uuid(0, 9), 1, Errors.NONE);
+            default -> assertThat(change).isEqualTo("none");
+        }
+        tails = newCoordinator();
+
+        assertThat(salvage()).isEqualTo(expected);
+    }
 }

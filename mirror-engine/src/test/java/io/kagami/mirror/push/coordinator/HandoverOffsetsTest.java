@@ -9,6 +9,7 @@ import io.kagami.mirror.MirrorFixture;
 import io.kagami.mirror.core.Mark;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.offsets.GroupPosition;
+import io.kagami.mirror.core.offsets.ShareState;
 import io.kagami.mirror.core.push.TargetMemory;
 import io.kagami.mirror.core.push.TargetMemory.GroupPartition;
 import io.kagami.mirror.core.push.TargetMemory.SeenOffset;
@@ -24,6 +25,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
+import org.apache.kafka.common.message.AlterShareGroupOffsetsResponseData;
+import org.apache.kafka.common.message.DescribeShareGroupOffsetsRequestData;
+import org.apache.kafka.common.message.DescribeShareGroupOffsetsResponseData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitResponseData;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
@@ -259,5 +264,40 @@ class HandoverOffsetsTest {
         fixture.node.result(new HandoverGroups(fixture.peers, List.of("t")).onTarget(different));
 
         assertThat(different.contains("g")).isEqualTo(differs);
+    }
+
+    /** The group has acknowledged offset 55 on this cluster, which the target cannot take. */
+    @ParameterizedTest
+    @CsvSource({"40, 40, 50 SHARE_REPEATS", "50, 50, SHARE_REPEATS", "50, 60, OFFSETS_CHANGED"})
+    void aShareGroupGetsItsStartOffsetUnlessSomebodyHasChangedThat(long seen, long found, String expected) {
+        fixture.node.configure("groups.share.acknowledgements", "false");
+        remember(seen, -1);
+        ShareState state =
+                ShareState.of(50, List.of(new ShareState.Range(55, 55, ShareState.Delivery.ACKNOWLEDGED, 1)), 0);
+        standing = new Standing(Set.of(), Map.of(AT, state.toOffset()));
+        fixture.node.client.on(DescribeShareGroupOffsetsRequestData.class, request -> {
+            var row = new DescribeShareGroupOffsetsResponseData.DescribeShareGroupOffsetsResponsePartition()
+                    .setStartOffset(found);
+            var topic = new DescribeShareGroupOffsetsResponseData.DescribeShareGroupOffsetsResponseTopic()
+                    .setTopicName("t")
+                    .setPartitions(List.of(row));
+            return new DescribeShareGroupOffsetsResponseData()
+                    .setGroups(
+                            List.of(new DescribeShareGroupOffsetsResponseData.DescribeShareGroupOffsetsResponseGroup()
+                                    .setGroupId("g")
+                                    .setTopics(List.of(topic))));
+        });
+        fixture.node.client.on(AlterShareGroupOffsetsRequestData.class, request -> {
+            commits.add(request.topics().find("t").partitions().getFirst().startOffset());
+            AlterShareGroupOffsetsResponseData response = new AlterShareGroupOffsetsResponseData();
+            response.responses()
+                    .add(new AlterShareGroupOffsetsResponseData.AlterShareGroupOffsetsResponseTopic()
+                            .setTopicName("t")
+                            .setPartitions(List.of(
+                                    new AlterShareGroupOffsetsResponseData.AlterShareGroupOffsetsResponsePartition())));
+            return response;
+        });
+
+        assertThat(commit()).isEqualTo(expected);
     }
 }

@@ -7,6 +7,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.log.LogView;
+import io.kagami.log.core.Removal;
 import io.kagami.mirror.MirrorFixture;
 import io.kagami.mirror.StubSource;
 import io.kagami.mirror.TemporaryLog;
@@ -371,5 +372,38 @@ class PushWriterTest {
 
         assertThat(new PushWriter.Checked(0, 0, checkedStart).covers(leaderLog(), from))
                 .isEqualTo(covered);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"3, 0, true", "2, 2, false", "2, 3, true"})
+    void aCompactionAheadOfTheWriterRepeatsTheCheck(long checkedRemoval, long from, boolean covered) {
+        log.log().appendReplicated(0, TemporaryLog.batch(4, 0).build(), 3);
+
+        assertThat(new PushWriter.Checked(0, checkedRemoval, 4).covers(leaderLog(), from))
+                .isEqualTo(covered);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 0, true", "true, 1, false", "false, 0, false"})
+    void onlyABufferDropsRecordsAndOnlyThoseThatItHasCompared(boolean buffer, int valueOnTarget, boolean drops) {
+        List<Long> dropped = new ArrayList<>();
+        if (buffer) {
+            fixture.makeBuffer();
+        }
+        fixture.local.put("position", any -> Optional.empty());
+        fixture.local.put("remove", arguments -> {
+            dropped.add(((Removal) arguments[1]).offset());
+            return new CompletableFuture<>();
+        });
+        fixture.client.onFetch(offset -> StubSource.records(TemporaryLog.batch(offset, valueOnTarget)
+                .producer(PRODUCER_ID, (short) 0, 0)
+                .build()));
+        log.fillTo(1);
+        begin();
+        respond();
+        part.compareAhead();
+        tick(1_000);
+
+        assertThat(dropped).isEqualTo(drops ? List.of(1L) : List.of());
     }
 }

@@ -16,6 +16,7 @@ import io.kagami.mirror.core.push.TargetConfigs;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
 import io.kagami.mirror.ports.LocalPushes.SourceRange;
 import io.kagami.mirror.status.TargetLog;
+import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.Traces;
 import java.nio.file.Path;
 import java.util.List;
@@ -24,6 +25,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.common.message.DeleteRecordsRequestData;
 import org.apache.kafka.common.message.DeleteRecordsResponseData;
+import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
@@ -49,6 +51,20 @@ class PushedRemovalsTest {
         log.close();
     }
 
+    private void respondToDeletions(Errors error) {
+        fixture.client.on(DeleteRecordsRequestData.class, request -> {
+            // It only tries the right to delete.
+            assertThat(request.topics().getFirst().partitions().getFirst().offset())
+                    .isZero();
+            var topic = new DeleteRecordsResponseData.DeleteRecordsTopicResult().setName("t");
+            topic.partitions()
+                    .add(new DeleteRecordsResponseData.DeleteRecordsPartitionResult().setErrorCode(error.code()));
+            DeleteRecordsResponseData response = new DeleteRecordsResponseData();
+            response.topics().add(topic);
+            return response;
+        });
+    }
+
     private LeaderLog local(long sourceStart) {
         LeaderLog local = new LeaderLog(log.log().view(), 20, 20, 0, 20, new SourceRange(sourceStart, 20));
         fixture.pushes.put("log", any -> Optional.of(local));
@@ -72,16 +88,7 @@ class PushedRemovalsTest {
             fixture.makeBuffer();
         }
         local(sourceStart);
-        fixture.client.on(DeleteRecordsRequestData.class, request -> {
-            // It only tries the right to delete.
-            assertThat(request.topics().getFirst().partitions().getFirst().offset())
-                    .isZero();
-            var topic = new DeleteRecordsResponseData.DeleteRecordsTopicResult().setName("t");
-            topic.partitions().add(new DeleteRecordsResponseData.DeleteRecordsPartitionResult());
-            DeleteRecordsResponseData response = new DeleteRecordsResponseData();
-            response.topics().add(topic);
-            return response;
-        });
+        respondToDeletions(Errors.NONE);
         PushProgress progress = new PushProgress(new PushProgress.Origin(0, pushedFrom, 0), null, 20, 20, 1, 0, null)
                 .with(new Traces(continued, false, false, false, 0));
 
@@ -128,5 +135,18 @@ class PushedRemovalsTest {
                     .as("before the fillers are stored")
                     .isZero();
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"compact, 12, ", "compact, 11, PUSH_DENIED", "compact, 0, ", "delete, 11, "})
+    void withoutTheRightToDeleteNoTombstoneForTheTargetsRecordsIsSkipped(
+            String policy, long targetEnd, StatusCode refusal) {
+        fixture.overrides.put("cleanup.policy", policy);
+        local(12);
+        respondToDeletions(Errors.TOPIC_AUTHORIZATION_FAILED);
+        TargetLog target = new TargetLog(1, 0, targetEnd, targetEnd, targetEnd, List.of());
+
+        assertThat(fixture.halt(new SourceDeletions(context, PARTITION).follow(target, PushProgress.NEW)))
+                .isEqualTo(refusal);
     }
 }

@@ -184,4 +184,15 @@ class TailCopyTest {
         assertThat(save(range(10, to))).isEqualTo(next);
         assertThat(String.join(" ", keys)).isEqualTo(kept);
     }
+
+    @ParameterizedTest
+    @CsvSource({"-1, -1", "5, -32768"})
+    void theBatchOfAClientIsNoEarlierAppend(long producerId, short epoch) {
+        log.log()
+                .appendMirrored(
+                        TemporaryLog.batch(0, 0).producer(producerId, epoch, 11).build());
+
+        assertThat(append(range(10, 14))).isEqualTo(14);
+        assertThat(keys).containsExactly("10", "11", "12", "13");
+    }
 }

@@ -243,4 +243,17 @@ class TopicReplacementsTest {
                 .isEqualTo(refusal);
         assertThat(String.join("; ", calls)).isEqualTo(expected);
     }
+
+    @ParameterizedTest
+    @CsvSource({"1, false, true", "9, false, false", "9, true, true"})
+    void theRowOfAReinstatedTopicStaysUntilTheSourceHasItAgain(long sourceTopicId, boolean undoing, boolean stays) {
+        replace();
+        fixture.topics.put(
+                "t", new LocalTopic("t", TOPIC_ID, 1, MirrorFixture.MIRRORED, new Uuid(0, sourceTopicId), 9, -1, 0));
+        inUndo = undoing;
+        replacements.onRefreshed(0, 1);
+        fixture.loop.run(0);
+
+        assertThat(rows.get(TOPIC_ID).isPresent()).isEqualTo(stays);
+    }
 }
