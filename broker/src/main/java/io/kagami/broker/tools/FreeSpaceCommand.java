@@ -34,12 +34,12 @@ public final class FreeSpaceCommand {
 
     private static final int TOPICS_LISTED = 10;
 
-    private record Arguments(Path config, Optional<String> topic, boolean yes) {}
+    record Arguments(Path config, Optional<String> topic, boolean yes) {}
 
     private final Arguments arguments;
     private final PrintStream out;
 
-    private FreeSpaceCommand(Arguments arguments, PrintStream out) {
+    FreeSpaceCommand(Arguments arguments, PrintStream out) {
         this.arguments = arguments;
         this.out = out;
     }
@@ -52,7 +52,7 @@ public final class FreeSpaceCommand {
                 System.err));
     }
 
-    private static Arguments parse(String[] args) {
+    static Arguments parse(String[] args) {
         StorageOptions.Free options = CommandSyntax.parseNonEmpty(new StorageOptions.Free(), args);
         Optional<String> topic = Optional.ofNullable(options.topic);
         if (topic.isEmpty() && options.yes) {
@@ -65,7 +65,7 @@ public final class FreeSpaceCommand {
         return new Arguments(Platform.current().path(options.config), topic, options.yes);
     }
 
-    private void free(BrokerConfig config) throws IOException {
+    void free(BrokerConfig config) throws IOException {
         boolean full = false;
         boolean cut = false;
         for (Path directory : config.logDirs()) {
@@ -95,7 +95,7 @@ public final class FreeSpaceCommand {
     }
 
     /** Returns whether the topic has records to delete. */
-    private boolean free(Path directory, long bytes) throws IOException {
+    boolean free(Path directory, long bytes) throws IOException {
         try (OfflineTrim trim = new OfflineTrim(new FileDisk(), directory)) {
             if (arguments.topic().isEmpty()) {
                 list(trim.bytesByTopic());

@@ -3,16 +3,15 @@ package io.kagami.broker.tools;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kagami.broker.config.BrokerConfig;
 import io.kagami.broker.config.BrokerConfigReader;
 import io.kagami.broker.partition.HostedReplica;
 import io.kagami.log.FileLogDirectory;
 import io.kagami.log.LogDirectory;
 import io.kagami.log.LogName;
 import io.kagami.log.LogView;
+import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
-import java.lang.reflect.Constructor;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -21,17 +20,14 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.platform.commons.support.ReflectionSupport;
 
 /** The command exits its process and measures the real disk, so this calls its steps. */
 class FreeSpaceCommandTest {
     @TempDir
     Path directory;
 
-    private static Object parse(String options) throws NoSuchMethodException {
-        Object args = ("--config server.properties " + options).split(" ");
-        return ReflectionSupport.invokeMethod(
-                FreeSpaceCommand.class.getDeclaredMethod("parse", String[].class), null, args);
+    private static FreeSpaceCommand.Arguments parse(String options) {
+        return FreeSpaceCommand.parse(("--config server.properties " + options).split(" "));
     }
 
     @ParameterizedTest
@@ -57,28 +53,17 @@ class FreeSpaceCommandTest {
         "'', 9999, 0"
     })
     void recordsGoOnlyWithConsentAndAsFarAsSpaceIsMissing(String options, long missingBytes, long startOffset)
-            throws ReflectiveOperationException {
+            throws IOException {
         new HostedReplica(directory, HostedReplica.PLAIN, null, 1).close();
-        Object arguments = parse(options);
-        Constructor<FreeSpaceCommand> constructor =
-                FreeSpaceCommand.class.getDeclaredConstructor(arguments.getClass(), PrintStream.class);
-        constructor.setAccessible(true);
-        FreeSpaceCommand command = constructor.newInstance(
-                arguments, new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8));
+        FreeSpaceCommand command = new FreeSpaceCommand(
+                parse(options), new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8));
 
         if (missingBytes > 0) {
-            ReflectionSupport.invokeMethod(
-                    FreeSpaceCommand.class.getDeclaredMethod("free", Path.class, long.class),
-                    command,
-                    directory,
-                    missingBytes);
+            command.free(directory, missingBytes);
         } else {
-            ReflectionSupport.invokeMethod(
-                    FreeSpaceCommand.class.getDeclaredMethod("free", BrokerConfig.class),
-                    command,
-                    BrokerConfigReader.parse(
-                            List.of("log.dirs=" + directory, "metadata.log.dir=" + directory.resolve("metadata")),
-                            "server.properties"));
+            command.free(BrokerConfigReader.parse(
+                    List.of("log.dirs=" + directory, "metadata.log.dir=" + directory.resolve("metadata")),
+                    "server.properties"));
         }
 
         try (LogDirectory logs =

@@ -141,7 +141,6 @@ class CertificatesTest {
     }
 
     @Test
-    @FullTier
     void aNewCaIsUsedOnceEveryNodeHasIt() throws Exception {
         Node first = new Node(oldKey, oldCa);
         Node second = new Node(oldKey, oldCa);
@@ -157,7 +156,6 @@ class CertificatesTest {
     }
 
     @Test
-    @FullTier
     void noStepOfARolloverOvertakesAnotherNode() throws Exception {
         Node fast = new Node(oldKey, oldCa);
         Node slow = new Node(oldKey, oldCa);
@@ -171,7 +169,6 @@ class CertificatesTest {
     }
 
     @Test
-    @FullTier
     void aNodeThatIsDownHoldsUpNothingButAnIsolatedNodeOnlyRenews() throws Exception {
         Node node = new Node(oldKey, oldCa);
         new Node(oldKey, oldCa).listener.close().sync();

@@ -1,5 +1,6 @@
 package io.kagami.broker.bucket.upload;
 
+import static io.kagami.broker.Fakes.fake;
 import static io.kagami.broker.metadata.core.TestCluster.PARTITION;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -18,20 +19,28 @@ import io.kagami.broker.metadata.core.ChunkList;
 import io.kagami.broker.metadata.core.ChunkRef;
 import io.kagami.broker.metadata.core.ObjectKey;
 import io.kagami.broker.metadata.core.OffsetRanges;
+import io.kagami.broker.partition.BackupSource;
 import io.kagami.broker.partition.HostedReplica;
+import io.kagami.log.DamagedRange;
 import io.kagami.log.FileLogDirectory;
 import io.kagami.log.LogDirectory;
 import io.kagami.log.LogIntegrity;
 import io.kagami.log.LogName;
 import io.kagami.log.LogOptions;
+import io.kagami.log.LogSlice;
+import io.kagami.log.LogView;
 import io.kagami.log.StorageFault;
 import io.kagami.log.clean.Pace;
 import io.kagami.log.repair.Donor;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
@@ -149,5 +158,51 @@ class RangeReadTest {
             assertThatThrownBy(() -> from(0).chunk(order, head, new BucketReader(store)))
                     .isInstanceOf(optional ? LogChanged.class : BucketException.class);
         }
+    }
+
+    /** Reads the log through a view with these results in place of its own. */
+    private RangeRead from(long offset, Map<String, Object> results) {
+        LogView own = log.log.view();
+        Object view = Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {LogView.class},
+                (self, method, arguments) -> results.containsKey(method.getName())
+                        ? results.get(method.getName())
+                        : method.invoke(own, arguments));
+        return new RangeRead(
+                fake(BackupSource.class, Map.of("view", view)), new Arena(new ExtentBuffers(0), 1 << 16), offset);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2, 6, true", "2, 7, false", "7, 10, false", "8, 10, true"})
+    void aHoleIsUploadedOnlyAsFarAsNoPendingRangeOverlapsIt(long from, long to, boolean uploaded) throws IOException {
+        RangeRead hole = from(
+                from,
+                Map.of(
+                        "readVerified",
+                        Optional.empty(),
+                        "damage",
+                        List.of(new DamagedRange(6, 8, 6, DamagedRange.State.PENDING))));
+
+        if (uploaded) {
+            assertThat(hole.all(to).contents().endOffset()).isEqualTo(to);
+        } else {
+            assertThatThrownBy(() -> hole.all(to)).isExactlyInstanceOf(IOException.class);
+        }
+    }
+
+    /** After the verification, the second batch gets the offsets of the first, or a length beyond the slice. */
+    @ParameterizedTest
+    @CsvSource({"4, 0", "8, 99999"})
+    void whatHasReplacedTheVerifiedBatchesIsNotUploaded(int position, int value) throws IOException {
+        int second = log.batches().getFirst().remaining();
+        Optional<LogSlice> verified = log.log.view().readVerified(0, 10, 1 << 16, true);
+        try (FileChannel file =
+                FileChannel.open(root.resolve("t-0/00000000000000000000.log"), StandardOpenOption.WRITE)) {
+            file.write(ByteBuffer.allocate(Integer.BYTES).putInt(0, value), second + position);
+        }
+
+        assertThatThrownBy(() -> from(0, Map.of("readVerified", verified)).all(10))
+                .isInstanceOf(LogChanged.class);
     }
 }

@@ -1,17 +1,22 @@
 package io.kagami.broker.mirror.kept;
 
+import static io.kagami.broker.Stages.errorOf;
+import static io.kagami.broker.Stages.get;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.kagami.broker.mirror.StorageNode;
 import io.kagami.mirror.ports.KeptRange;
-import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.ports.RetainedRecords.Range;
-import io.kagami.protocol.Causes;
+import io.kagami.mirror.ports.SavedRanges;
+import io.kagami.protocol.records.BatchBuilder;
+import io.kagami.protocol.records.Codec;
+import io.kagami.protocol.status.KeptId;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Optional;
-import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
@@ -36,13 +41,6 @@ class NodeKeptRangesTest {
     void stop() {
         kept.close();
         node.close();
-    }
-
-    private static Errors errorOf(CompletionStage<?> call) {
-        return call.handle((done, failure) ->
-                        failure == null ? Errors.NONE : Errors.forCode(Refused.codeOf(Causes.of(failure))))
-                .toCompletableFuture()
-                .join();
     }
 
     @Test
@@ -84,5 +82,43 @@ class NodeKeptRangesTest {
         assertThat(kept.store().all()).isEmpty();
         assertThat(errorOf(leader.retain(partition, new Range(9, 0, 2, false)))).isEqualTo(Errors.NONE);
         assertThat(kept.store().all()).extracting(KeptRange::toOffset).containsExactly(2L);
+    }
+
+    private String keepTail(String value) {
+        MirrorPartition origin = new MirrorPartition("m", "t", new Uuid(1, 1), 0);
+        ByteBuffer batch = new BatchBuilder(Codec.NONE)
+                .leaderEpoch(0)
+                .append(1, null, value.getBytes(StandardCharsets.UTF_8))
+                .build();
+        return KeptId.parse(get(kept.keepTail(null, origin, false, 0, 1, batch)).path())
+                .orElseThrow()
+                .range();
+    }
+
+    @Test
+    void otherRecordsAtTheSameOffsetsGetARangeOfTheirOwn() {
+        String first = keepTail("a");
+
+        assertThat(keepTail("b")).isNotEqualTo(first);
+        assertThat(keepTail("a")).isEqualTo(first);
+    }
+
+    @Test
+    void theEndOfAPartLeavesTheOtherRecordsOfItsRange() {
+        node.createRange("t", 6, 6);
+        SavedRanges ranges = kept.port();
+
+        get(ranges.endIfWhole(new KeptId(StorageNode.RANGE, 1, 6)));
+        get(ranges.markReturned(new KeptId(StorageNode.RANGE, 0, 5), 9));
+        assertThat(ranges.kept())
+                .extracting(KeptRange::fromOffset, range -> range.purpose().isReturnedAfter(8))
+                .containsExactly(tuple(0L, false));
+        get(ranges.endIfWhole(new KeptId(StorageNode.RANGE, 0, 2)));
+        assertThat(ranges.kept()).extracting(KeptRange::fromOffset).containsExactly(2L);
+        get(ranges.end(new KeptId(StorageNode.RANGE, 2, 5)));
+        get(ranges.markReturned(new KeptId(StorageNode.RANGE, 5, 6), 9));
+        assertThat(ranges.kept())
+                .extracting(KeptRange::fromOffset, range -> range.purpose().isReturnedAfter(8))
+                .containsExactly(tuple(5L, true));
     }
 }

@@ -400,4 +400,26 @@ class StatusPageTest {
                         "<td>up to 1,000</td><td>3.0 MiB</td><td>1970-01-02T00:00:00Z</td>",
                         gap.text());
     }
+
+    @ParameterizedTest
+    @CsvSource({
+        "LOOPBACK, 127.0.0.1, localhost,     200",
+        "LOOPBACK, 127.0.0.1, app.localhost, 403",
+        "LOOPBACK, 127.0.0.1, 128.0.0.1,     403",
+        "LOOPBACK, 0.0.0.0,   localhost,     404",
+        "LOOPBACK, 0.0.0.0,   ,              404",
+        "ENABLED,  0.0.0.0,   example.com,   200",
+        "DISABLED, 127.0.0.1, localhost,     404"
+    })
+    void thePageAsksItsGate(StatusPageAccess access, String listener, String host, int status) throws IOException {
+        try (StatusPage gated = new StatusPage(access, source, InstantSource.fixed(Instant.EPOCH), nowMs::get)) {
+            assertThat(gated.get(InetAddress.getByName(listener), host)
+                            .toCompletableFuture()
+                            .join()
+                            .toResponse()
+                            .status()
+                            .code())
+                    .isEqualTo(status);
+        }
+    }
 }

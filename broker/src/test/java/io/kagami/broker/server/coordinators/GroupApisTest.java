@@ -4,13 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.kagami.broker.group.OffsetsTopic;
 import io.kagami.broker.metadata.core.TopicImage;
+import io.kagami.broker.transaction.TxnTopic;
 import io.kagami.broker.transaction.core.TxnShard.Producer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.InvalidPidMappingException;
@@ -21,6 +24,8 @@ import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsResponseData;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
+import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.JoinGroupRequestData.JoinGroupRequestProtocol;
 import org.apache.kafka.common.message.JoinGroupResponseData;
@@ -40,6 +45,10 @@ import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.message.SyncGroupRequestData.SyncGroupRequestAssignment;
 import org.apache.kafka.common.message.SyncGroupResponseData;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestPartition;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic;
+import org.apache.kafka.common.message.TxnOffsetCommitResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
@@ -476,6 +485,51 @@ class GroupApisTest {
             world.createTopic("t", 1);
             loading.complete(null);
             assertThat(fetch(world, "g", "t")).isEqualTo(-1);
+        }
+    }
+
+    @Test
+    void aTransactionOfAReplacedStaticMemberCommitsNoOffset(@TempDir Path data) {
+        try (GroupWorld world = new GroupWorld(data, 0)) {
+            world.createTopic("t", 1);
+            world.createTopic(OffsetsTopic.NAME, 1);
+            world.createTopic(TxnTopic.NAME, 1);
+            JoinGroupRequestData join = new JoinGroupRequestData()
+                    .setGroupId("g")
+                    .setMemberId("")
+                    .setGroupInstanceId("i")
+                    .setProtocolType("consumer")
+                    .setSessionTimeoutMs(60_000)
+                    .setRebalanceTimeoutMs(60_000);
+            join.protocols().add(new JoinGroupRequestProtocol().setName("range"));
+            JoinGroupResponseData member = world.ask(JoinGroupResponseData.class, join, 5);
+            InitProducerIdResponseData producer = world.ask(
+                    InitProducerIdResponseData.class,
+                    new InitProducerIdRequestData().setTransactionalId("x").setTransactionTimeoutMs(60_000),
+                    4);
+            TxnOffsetCommitRequestData commit = new TxnOffsetCommitRequestData()
+                    .setTransactionalId("x")
+                    .setProducerId(producer.producerId())
+                    .setProducerEpoch(producer.producerEpoch())
+                    .setGroupId("g")
+                    .setGroupInstanceId("i")
+                    .setTopics(List.of(new TxnOffsetCommitRequestTopic()
+                            .setName("t")
+                            .setPartitions(List.of(new TxnOffsetCommitRequestPartition()))));
+            BiFunction<String, Integer, Errors> error = (memberId, generation) -> Errors.forCode(world.ask(
+                            TxnOffsetCommitResponseData.class,
+                            commit.duplicate().setMemberId(memberId).setGenerationIdOrMemberEpoch(generation),
+                            5)
+                    .topics()
+                    .getFirst()
+                    .partitions()
+                    .getFirst()
+                    .errorCode());
+
+            assertThat(error.apply("former", member.generationId())).isEqualTo(Errors.FENCED_INSTANCE_ID);
+            assertThat(error.apply(member.memberId(), member.generationId() - 1))
+                    .isEqualTo(Errors.ILLEGAL_GENERATION);
+            assertThat(error.apply(member.memberId(), member.generationId())).isEqualTo(Errors.NONE);
         }
     }
 }

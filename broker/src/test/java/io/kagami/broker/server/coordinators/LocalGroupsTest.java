@@ -26,6 +26,8 @@ import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.protocol.MessageUtil;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class LocalGroupsTest {
     private static final PartitionName T0 = new PartitionName("t", 0);
@@ -206,6 +208,22 @@ class LocalGroupsTest {
                     .isInstanceOf(Refused.class);
             world.appendFailure = null;
             assertThat(get(groups.committed("t", 0))).isEqualTo(Map.of("g", GroupPosition.consumer(10, -1, "")));
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"5, 0, true", "4, 0, false", "5, -1, false"})
+    void aChangeThatACommitOrAFenceHasOvertakenNeitherMovesNorDeletesAnOffset(
+            long from, int partitionEpoch, boolean applies) throws Exception {
+        try (GroupWorld world = new GroupWorld(directory, 0)) {
+            LocalGroups groups = world.local();
+            GroupPosition five = GroupPosition.consumer(5, -1, "");
+            get(groups.commit("g", Map.of(T0, to(-1, five))));
+            Map<PartitionName, Change> change = Map.of(T0, new Change(from, five, false, partitionEpoch));
+
+            assertThat(get(groups.commit("g", change))).hasSize(applies ? 1 : 0);
+            assertThat(get(groups.delete("g", change))).hasSize(applies ? 1 : 0);
+            assertThat(get(groups.committed("t", 0))).hasSize(applies ? 0 : 1);
         }
     }
 }

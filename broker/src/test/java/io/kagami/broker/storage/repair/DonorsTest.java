@@ -21,12 +21,17 @@ import io.kagami.log.repair.Donor;
 import io.kagami.log.repair.Donor.Chunk;
 import io.kagami.log.repair.Donor.Unavailable;
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Origin;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.StoredOperation;
+import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.offsets.ShareState.Range;
 import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.protocol.platform.Platform;
+import io.kagami.protocol.status.MirrorOperation;
 import io.kagami.protocol.status.StatusCode;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -226,5 +231,36 @@ class DonorsTest {
         replica.table.cleaning().hold("m", Map.of());
         assertThat(sourceOf(donors()).mayAdoptCompaction(chunk(0, sourceEnd), 6))
                 .isEqualTo(adopted);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"t, FORCE, true", "u, FORCE, false", "t, CONSISTENT, false"})
+    void aRepeatedStopGivesUpANodeOnlyIfItForcesThisTopic(String topic, Permit permit, boolean abandoned) {
+        replica = new HostedReplica(directory, PLAIN, "m", 1, 2);
+        replica.configure("min.insync.replicas", "2");
+        replica.fence(2);
+        replica.apply(new MirrorRecord.DesiredSet("m", List.of("t"), Desired.STOPPED, Set.of()));
+        StoredOperation stop = new StoredOperation(
+                new MirrorOperation(
+                        "a", MirrorOperation.Kind.STOP, 0, MirrorOperation.State.CHECKING, 0, 0, 0, null, null),
+                OperationRequest.stop("a", new TopicRequest(List.of(topic), List.of(), Set.of(permit)), 0),
+                0);
+        replica.apply(
+                new MirrorRecord.OperationStored("m", replica.cluster.state().coordinatorTerm("m"), stop));
+
+        assertThat(donors().of(replica.replica()).getFirst() instanceof BackupDonor)
+                .isEqualTo(abandoned);
+    }
+
+    @Test
+    void aSourcesCompactionWaitsUntilItsNewerRecordsAreCommitted() throws Unavailable {
+        replica = new HostedReplica(directory, HostedReplica.COMPACTED, "m", 1, 2);
+        replica.table.cleaning().hold("m", Map.of());
+        replica.fetch(0, 5);
+        Donor source = sourceOf(donors());
+        Platform.current().schedule(() -> replica.fetch(0, 6), 50);
+
+        assertThat(source.mayAdoptCompaction(chunk(0, 6), 6)).isTrue();
+        assertThat(replica.replica().highWatermark()).isEqualTo(6);
     }
 }

@@ -217,6 +217,29 @@ class SoleReplicaRepairTest extends DamageScenarios {
     }
 
     @Test
+    void theEmptyResponsesOfAQuotaAreNoLoss() {
+        simulate(() -> {
+            configure("delete");
+            produce(3);
+            endSegment();
+            produce(1);
+            world.awaitEqual();
+            world.source.throttleMs = 500;
+            world.source.emptied = 1;
+            Harm.VALUE.to(batch(leader(), 0, 1));
+
+            assertThat(scrub()).isOne();
+            assertThat(leader().repairs().damage())
+                    .singleElement()
+                    .matches(damage -> damage.range().isPending());
+
+            world.source.env.after(2_000, () -> world.source.throttleMs = 0);
+            assertThat(scrub()).isZero();
+            assertRepaired();
+        });
+    }
+
+    @Test
     void aRangeIsPendingUntilTheSourceReturnsAlsoWithoutItsCheckpoint() {
         onOneNode(() -> {
             world.source.stopAll();
@@ -227,8 +250,9 @@ class SoleReplicaRepairTest extends DamageScenarios {
             // A power failure could take the copy too.
             world.crash(false);
 
-            poll("the finding", () -> checkErrors().stream()
-                    .anyMatch(naming(StatusCode.DAMAGE_PENDING, pending.batch())));
+            poll(
+                    "the finding",
+                    () -> checkErrors().stream().anyMatch(naming(StatusCode.DAMAGE_PENDING, pending.batch())));
             long start = pending.batch().baseOffset();
             long end = pending.batch().nextOffset();
             assertThat(consume(0, start)).isEqualTo(produced().headMap(start));
