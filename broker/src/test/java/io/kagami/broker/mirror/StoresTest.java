@@ -18,6 +18,7 @@ import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.TopicRecord.TopicDeleted;
 import io.kagami.broker.mirror.core.LedgerKeys;
 import io.kagami.broker.mirror.core.StoreKey;
+import io.kagami.broker.mirror.core.StoredState;
 import io.kagami.broker.mirror.ledger.LedgerCalls;
 import io.kagami.broker.mirror.ledger.LedgerCalls.Line;
 import io.kagami.broker.mirror.ledger.LedgerStore;
@@ -75,6 +76,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The stores on real metadata and real logs. */
 class StoresTest {
@@ -567,5 +570,24 @@ class StoresTest {
                 .map(call -> get(call.handle((done, failure) -> Refused.codeOf(Causes.of(failure)))))
                 .containsOnly(Errors.FENCED_LEADER_EPOCH.code());
         assertThat(count()).isEqualTo(Map.of(LedgerEntry.Kind.TRUNCATED, 1L));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"m, true", "other, false"})
+    void aLostStateIsRestoredOnlyForItsOwnMirror(String mirror, boolean restored) {
+        get(cluster.propose(new MirrorCreated("m", Map.of())));
+        create("t", ID, 1);
+        get(states.lowerPositions(ID, 0, 0));
+        PartitionId id = new PartitionId(ID, 0);
+        long incarnation = cluster.image().topic(ID).orElseThrow().incarnation();
+        StateCalls.Writer leader = new StateCalls.Writer(
+                id, 1, cluster.image().partition(id).orElseThrow().electedEpoch());
+        StateCalls.Rows copy = new StateCalls.Rows(
+                1, incarnation, mirror, new StoredState(in(Phase.MIRRORING), 0), Map.of(), Cuts.NONE, null);
+
+        get(calls.on(1, StateCalls.class, "", 0)
+                .restore(new StoreKey.OfCuts(ID, incarnation, 0).shard(4), Map.of(leader, copy)));
+
+        assertThat(get(states.readState(id)).isPresent()).isEqualTo(restored);
     }
 }

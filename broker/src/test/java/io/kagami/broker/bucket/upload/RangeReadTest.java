@@ -1,6 +1,7 @@
 package io.kagami.broker.bucket.upload;
 
 import static io.kagami.broker.Fakes.fake;
+import static io.kagami.broker.Fakes.overriding;
 import static io.kagami.broker.metadata.core.TestCluster.PARTITION;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -33,7 +34,6 @@ import io.kagami.log.StorageFault;
 import io.kagami.log.clean.Pace;
 import io.kagami.log.repair.Donor;
 import java.io.IOException;
-import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
@@ -162,13 +162,7 @@ class RangeReadTest {
 
     /** Reads the log through a view with these results in place of its own. */
     private RangeRead from(long offset, Map<String, Object> results) {
-        LogView own = log.log.view();
-        Object view = Proxy.newProxyInstance(
-                getClass().getClassLoader(),
-                new Class<?>[] {LogView.class},
-                (self, method, arguments) -> results.containsKey(method.getName())
-                        ? results.get(method.getName())
-                        : method.invoke(own, arguments));
+        LogView view = overriding(LogView.class, log.log.view(), results);
         return new RangeRead(
                 fake(BackupSource.class, Map.of("view", view)), new Arena(new ExtentBuffers(0), 1 << 16), offset);
     }

@@ -7,8 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.mirror.StorageNode;
 import io.kagami.broker.partition.Partition;
+import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.protocol.ledger.LedgerEntry;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -67,5 +69,18 @@ class LedgerStoreTest {
 
         assertThat(LedgerRetention.olderThan(timeMs, log)).isEmpty();
         assertThat(LedgerRetention.olderThan(timeMs + 1, log)).hasSize(1);
+    }
+
+    @Test
+    void aRepairWithdrawsOnlyItsOwnFindings() {
+        MirrorPartition partition = new MirrorPartition("m", "t", PARTITION.topicId(), 0);
+        for (long offset : List.of(1L, 2L)) {
+            get(ledger.addFinding(
+                    partition.ledgerEntry(0, LedgerEntry.Kind.COPY_DIFFERS, offset, offset, 1, -1, "", null)));
+        }
+
+        get(ledger.repaired(partition.topicId(), 0, finding -> finding.firstOffset() == 1, "repaired"));
+
+        assertThat(ledger.openFindings()).extracting(LedgerEntry::firstOffset).containsExactly(2L);
     }
 }

@@ -14,9 +14,11 @@ import io.kagami.broker.partition.Partitions;
 import io.kagami.broker.partition.core.Watermarks;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.push.PushProgress;
+import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.ports.RetainedRecords;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.common.protocol.Errors;
@@ -124,5 +126,20 @@ class PushPortsTest extends HandoverFixture {
 
         assertThat(get(retained.read(2, ORIGIN, pushId, 49)).remaining()).isZero();
         assertThat(get(retained.read(2, ORIGIN, pushId, 200)).remaining()).isZero();
+    }
+
+    @Test
+    void onlyTheLeaderHasAnEpochAndItIsSettledOnlyAfterItsTruncation() {
+        ClusterLeadership leader = new ClusterLeadership(leader(), null);
+        ClusterLeadership follower = new ClusterLeadership(cluster.asNode(2, null), null);
+        assertThat(leader.released(ORIGIN)).isTrue();
+        handOver(false);
+        assertThat(leader.settled(ORIGIN)).isFalse();
+        truncate();
+
+        assertThat(List.of(leader.settled(ORIGIN), follower.settled(ORIGIN), leader.released(ORIGIN)))
+                .containsExactly(true, false, false);
+        assertThat(leader.electedEpoch(ORIGIN)).isEqualTo(cluster.partition().electedEpoch());
+        assertThat(follower.electedEpoch(ORIGIN)).isEqualTo(Leadership.NONE);
     }
 }

@@ -489,7 +489,7 @@ class GroupApisTest {
     }
 
     @Test
-    void aTransactionOfAReplacedStaticMemberCommitsNoOffset(@TempDir Path data) {
+    void onlyTheTransactionOfACurrentMemberCommitsAndLeavesTheOffsetUnstable(@TempDir Path data) {
         try (GroupWorld world = new GroupWorld(data, 0)) {
             world.createTopic("t", 1);
             world.createTopic(OffsetsTopic.NAME, 1);
@@ -530,6 +530,49 @@ class GroupApisTest {
             assertThat(error.apply(member.memberId(), member.generationId() - 1))
                     .isEqualTo(Errors.ILLEGAL_GENERATION);
             assertThat(error.apply(member.memberId(), member.generationId())).isEqualTo(Errors.NONE);
+
+            OffsetFetchRequestData fetch = new OffsetFetchRequestData()
+                    .setGroupId("g")
+                    .setRequireStable(true)
+                    .setTopics(List.of(new OffsetFetchRequestData.OffsetFetchRequestTopic()
+                            .setName("t")
+                            .setPartitionIndexes(List.of(0))));
+            assertThat(world.ask(OffsetFetchResponseData.class, fetch, 7)
+                            .topics()
+                            .getFirst()
+                            .partitions()
+                            .getFirst()
+                            .errorCode())
+                    .isEqualTo(Errors.UNSTABLE_OFFSET_COMMIT.code());
+        }
+    }
+
+    @Test
+    void aCommitThatWaitsWhileItsTopicIsCreatedAgainIsRefused(@TempDir Path data) {
+        try (GroupWorld world = new GroupWorld(data, 0)) {
+            Uuid id = world.createTopic("t", 1).id();
+            world.createTopic(OffsetsTopic.NAME, 1);
+            OffsetCommitRequestData commit = new OffsetCommitRequestData()
+                    .setGroupId("g")
+                    .setTopics(List.of(new OffsetCommitRequestTopic()
+                            .setName("t")
+                            .setPartitions(List.of(new OffsetCommitRequestPartition()))));
+            world.ask(OffsetCommitResponseData.class, commit, 9);
+            CompletableFuture<Void> gate = new CompletableFuture<>();
+            world.holdUp(gate);
+            CompletableFuture<ApiMessage> waiting = world.send(commit, 9);
+
+            world.deleteTopic(id);
+            world.createTopic("t", 1);
+            gate.complete(null);
+
+            assertThat(((OffsetCommitResponseData) waiting.join())
+                            .topics()
+                            .getFirst()
+                            .partitions()
+                            .getFirst()
+                            .errorCode())
+                    .isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
         }
     }
 }

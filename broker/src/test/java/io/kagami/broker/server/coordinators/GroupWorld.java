@@ -4,6 +4,7 @@ import io.kagami.broker.group.core.classic.GroupLimits;
 import io.kagami.broker.metadata.Placement;
 import io.kagami.broker.metadata.RaftCluster;
 import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.ClusterRecord;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.metadata.core.TopicRecord.TopicDeleted;
 import io.kagami.broker.mirror.ports.ClusterGroups;
@@ -30,6 +31,8 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Collection;
 import java.util.Collections;
@@ -71,6 +74,8 @@ final class GroupWorld implements AutoCloseable {
     volatile RuntimeException appendFailure;
     /** Those of which it means; null for all topics. */
     volatile String failingTopic;
+
+    volatile Duration clockAhead = Duration.ZERO;
 
     final AtomicInteger failedAppends = new AtomicInteger();
     /** While set, appends wait for it. */
@@ -114,7 +119,7 @@ final class GroupWorld implements AutoCloseable {
                         OFFSETS_PARTITIONS,
                         stateBytesMax),
                 TestNodes.TRANSACTIONS,
-                TestNodes.clocks(InstantSource.system()));
+                TestNodes.clocks(() -> Instant.now().plus(clockAhead)));
         apis.openTransactions();
     }
 
@@ -151,8 +156,12 @@ final class GroupWorld implements AutoCloseable {
         return table.get(topic, 0).orElseThrow().view().endOffset();
     }
 
+    ClusterImage propose(ClusterRecord record) {
+        return cluster.propose(record).toCompletableFuture().join();
+    }
+
     void deleteTopic(Uuid id) {
-        cluster.propose(new TopicDeleted(id)).toCompletableFuture().join();
+        propose(new TopicDeleted(id));
     }
 
     CompletableFuture<ApiMessage> send(ApiMessage body, int version) {

@@ -1,16 +1,27 @@
 package io.kagami.broker.server.coordinators;
 
+import static io.kagami.broker.metadata.core.TestCluster.PARTITION;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kagami.broker.metadata.core.MirrorRecord;
+import io.kagami.broker.metadata.core.PushRecord;
+import io.kagami.broker.metadata.core.ReplicationChange;
+import io.kagami.broker.metadata.core.TopicRecord;
+import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.offsets.GroupPosition;
+import io.kagami.mirror.core.push.Push;
+import io.kagami.mirror.core.push.PushProgress;
+import io.kagami.mirror.core.push.TargetConfigs;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups;
 import io.kagami.mirror.ports.LocalGroups.Change;
 import io.kagami.mirror.ports.LocalGroups.Rewound;
 import io.kagami.mirror.ports.LocalGroups.Standing;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -18,6 +29,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.KafkaStorageException;
 import org.apache.kafka.common.message.ConsumerProtocolSubscription;
 import org.apache.kafka.common.message.JoinGroupRequestData;
@@ -224,6 +236,49 @@ class LocalGroupsTest {
             assertThat(get(groups.commit("g", change))).hasSize(applies ? 1 : 0);
             assertThat(get(groups.delete("g", change))).hasSize(applies ? 1 : 0);
             assertThat(get(groups.committed("t", 0))).hasSize(applies ? 0 : 1);
+        }
+    }
+
+    @Test
+    void anExpiryTakesOnlyTheNamedOffsetsThatAreOldAndNotFenced() throws Exception {
+        try (GroupWorld world = new GroupWorld(directory, 0)) {
+            LocalGroups groups = world.local();
+            GroupPosition five = GroupPosition.consumer(5, -1, "");
+            PartitionName unnamed = new PartitionName("u", 0);
+            get(groups.commit("g", Map.of(T0, to(-1, five), T1, to(-1, five), unnamed, to(-1, five))));
+            Map<PartitionName, Change> changes = Map.of(T0, to(5, null), T1, new Change(5, null, false, -1));
+
+            get(groups.expire("g", changes));
+            assertThat(get(groups.committed("t", 0))).hasSize(1);
+            world.clockAhead = Duration.ofDays(8);
+            get(groups.expire("g", changes));
+
+            assertThat(get(groups.standing("g", List.of(T0, T1, unnamed))).offsets())
+                    .containsOnlyKeys(T1, unnamed);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"-1, false", "1, true"})
+    void aPushLearnsWhichOffsetsWereCommittedBeforeTheStop(long releasedInDays, boolean beforeStop) throws Exception {
+        try (GroupWorld world = new GroupWorld(directory, 0)) {
+            Uuid id = PARTITION.topicId();
+            world.propose(new MirrorRecord.MirrorCreated("m", Map.of()));
+            world.propose(new TopicRecord.TopicCreated("t", id, List.of(0), Map.of(), "m", id));
+            LocalGroups groups = world.local();
+            get(groups.commit("g", Map.of(T0, to(-1, GroupPosition.consumer(5, -1, "")))));
+            long stopId = world.propose(new MirrorRecord.DesiredSet("m", List.of("t"), Desired.STOPPED, Set.of()))
+                    .index();
+            long releasedAtMs =
+                    Instant.now().plus(Duration.ofDays(releasedInDays)).toEpochMilli();
+            world.propose(new ReplicationChange.MirrorsReleased(
+                    List.of(new ReplicationChange.Release(PARTITION, 0, stopId, releasedAtMs))));
+            Push.Target target = new Push.Target(id, 8, 9, 10, new TargetConfigs(Map.of(), Set.of()), 12);
+            world.propose(new PushRecord.Started(
+                    id, -1, new Push("m", 0, 0, Push.Stage.PREPARING, false, target, List.of(PushProgress.NEW))));
+
+            assertThat(get(groups.standings(Set.of("t"))).get("g").beforeStop().contains(T0))
+                    .isEqualTo(beforeStop);
         }
     }
 }

@@ -3,6 +3,7 @@ package io.kagami.broker.server.coordinators;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.kagami.broker.group.CoordinatorGroups;
 import io.kagami.broker.group.core.classic.GroupLimits;
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.core.ClusterImage;
@@ -151,6 +152,7 @@ final class ReplicatedWorld implements AutoCloseable {
         private volatile boolean holding;
         volatile int tenure = Partition.NOT_LEADER;
         volatile boolean underMinIsr;
+        volatile CompletableFuture<Void> flushed = CompletableFuture.completedFuture(null);
 
         private Replica(String topic) {
             log = logs.create(new LogName(topic, 0), UUID.randomUUID(), LogOptions.DEFAULT);
@@ -171,7 +173,7 @@ final class ReplicatedWorld implements AutoCloseable {
                             () -> log.producers().hasBegun(batch, batch.position()) ? append(batch) : null, loop);
                 }
                 case "committed" -> committed();
-                case "force" -> CompletableFuture.completedFuture(null);
+                case "force" -> flushed;
                 case "readable" -> true;
                 default -> throw new UnsupportedOperationException(method.getName());
             });
@@ -226,6 +228,17 @@ final class ReplicatedWorld implements AutoCloseable {
         apply(new TopicRecord.TopicDeleted(image.topics().get(name).id()));
     }
 
+    /** The listeners learn of all these changes at once, and only after the shards have seen their result. */
+    void withLateListeners(Runnable changes) {
+        List<BiConsumer<ClusterImage, ClusterImage>> late = List.copyOf(listeners);
+        ClusterImage before = image;
+        listeners.clear();
+        changes.run();
+        listeners.addAll(late);
+        late.forEach(listener -> listener.accept(before, image));
+        settle();
+    }
+
     /** Moves the broker's leaderships to the next replicas. */
     void fence(int broker) {
         apply(new ReplicationChange.BrokerFenced(broker, image.brokers().epoch(broker)));
@@ -270,6 +283,10 @@ final class ReplicatedWorld implements AutoCloseable {
         for (int round = 0; round < LOOP_ROUNDS; round++) {
             get(CompletableFuture.runAsync(() -> {}, loop));
         }
+    }
+
+    CoordinatorGroups groups() {
+        return apis.local();
     }
 
     TxnCoordinator transactions() {

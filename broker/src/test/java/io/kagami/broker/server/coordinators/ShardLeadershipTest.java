@@ -4,11 +4,17 @@ import static io.kagami.broker.server.coordinators.ReplicatedWorld.eventually;
 import static io.kagami.broker.server.coordinators.ReplicatedWorld.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.broker.group.CoordinatorGroups;
 import io.kagami.broker.group.OffsetsTopic;
 import io.kagami.broker.server.coordinators.ReplicatedWorld.Replica;
+import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.offsets.GroupPosition;
+import io.kagami.mirror.ports.LocalGroups;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
@@ -28,6 +34,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A shard serves one tenure of its partition, and shows only what is committed. */
 class ShardLeadershipTest {
@@ -190,5 +198,40 @@ class ShardLeadershipTest {
         assertThat(findCoordinator().nodeId()).isEqualTo(3);
         world.fence(3);
         assertThat(findCoordinator().errorCode()).isEqualTo(Errors.COORDINATOR_NOT_AVAILABLE.code());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"evict", "rewrite", "flush"})
+    void whatAMirrorReliesOnIsOnDisk(String call) {
+        Replica log = world.createTopic(OffsetsTopic.NAME, 1);
+        log.flushed = new CompletableFuture<>();
+        CoordinatorGroups groups = world.groups();
+
+        CompletionStage<Void> done = switch (call) {
+            case "evict" -> groups.evict(0, "g");
+            case "rewrite" -> groups.rewrite(0);
+            default -> groups.flush(0);
+        };
+        world.settle();
+        assertThat(done).isNotDone();
+        log.flushed.complete(null);
+        world.settle();
+        assertThat(done).isCompleted();
+    }
+
+    @Test
+    void aDeletionThatTheLoadHasSeenSparesTheOffsetsOfTheNextTopic() {
+        world.createTopic("again", 1);
+        PartitionName at = new PartitionName("again", 0);
+        LocalGroups.Change change = new LocalGroups.Change(-1, GroupPosition.consumer(5, -1, ""), false, 0);
+
+        world.withLateListeners(() -> {
+            world.deleteTopic("again");
+            world.createTopic("again", 1);
+            world.createTopic(OffsetsTopic.NAME, 1);
+            get(world.groups().commit(0, "g", Map.of(at, change), (partition, any) -> true));
+        });
+
+        assertThat(get(world.groups().standing(0, "g", List.of(at))).offset(at)).isEqualTo(5);
     }
 }

@@ -1,5 +1,6 @@
 package io.kagami.broker.partition.api.fetch;
 
+import static io.kagami.broker.Fakes.overriding;
 import static io.kagami.broker.metadata.core.TestCluster.PARTITION;
 import static io.kagami.broker.partition.HostedReplica.PLAIN;
 import static io.kagami.broker.partition.HostedReplica.batch;
@@ -10,9 +11,13 @@ import io.kagami.broker.metadata.core.TopicRecord;
 import io.kagami.broker.network.Access;
 import io.kagami.broker.network.Session;
 import io.kagami.broker.partition.HostedReplica;
+import io.kagami.broker.partition.Partitions;
+import io.kagami.broker.partition.Replica;
 import io.kagami.broker.partition.api.disk.DiskReads;
 import io.kagami.broker.partition.core.ReadLease;
 import io.kagami.broker.partition.replication.ReplicationThrottle;
+import io.kagami.log.DamagedRange;
+import io.kagami.log.LogView;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.acl.AclResource;
 import io.kagami.protocol.records.BatchBuilder;
@@ -24,7 +29,10 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ForkJoinPool;
 import java.util.stream.LongStream;
 import org.apache.kafka.common.acl.AclOperation;
@@ -63,6 +71,18 @@ class FetchRulesTest {
     private HostedReplica replica;
 
     private ReplicationThrottle throttle = ReplicationThrottle.NONE;
+
+    /** What the replica returns in place of its own results. */
+    private final Map<String, Object> results = new HashMap<>();
+
+    private Partitions partitions() {
+        return results.isEmpty()
+                ? replica.table
+                : overriding(
+                        Partitions.class,
+                        replica.table,
+                        Map.of("get", Optional.of(overriding(Replica.class, replica.replica(), results))));
+    }
 
     private void lead(long highWatermark) {
         replica = new HostedReplica(directory, PLAIN, null, 1, 2);
@@ -104,7 +124,7 @@ class FetchRulesTest {
                         .setLogStartOffset(0)
                         .setPartitionMaxBytes(1 << 20)))));
         FetchHandler handler = new FetchHandler(
-                replica.table,
+                partitions(),
                 disks,
                 timer,
                 1 << 20,
@@ -296,8 +316,14 @@ class FetchRulesTest {
         ListOffsetsTopic topic = new ListOffsetsTopic().setName("t");
         LongStream.of(times).forEach(time -> topic.partitions().add(new ListOffsetsPartition().setTimestamp(time)));
         ListOffsetsResponseData response =
-                (ListOffsetsResponseData) new OffsetsHandler(replica.table, disks, timer, 1 << 20)
-                        .listOffsets(request(new ListOffsetsRequestData().setTopics(List.of(topic)), version), session)
+                (ListOffsetsResponseData) new OffsetsHandler(partitions(), disks, timer, 1 << 20)
+                        .listOffsets(
+                                request(
+                                        new ListOffsetsRequestData()
+                                                .setIsolationLevel(body.isolationLevel())
+                                                .setTopics(List.of(topic)),
+                                        version),
+                                session)
                         .toCompletableFuture()
                         .join();
         return response.topics().getFirst().partitions().stream()
@@ -338,5 +364,44 @@ class FetchRulesTest {
         replica.fence(2);
 
         assertThat(listOffsets(version, time)).containsExactly(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "1, 4, 2, records, 4",
+        "1, 4, 4, nothing, 4",
+        "0, 4, 4, records, 6",
+        "1, -1, 0, nothing, OFFSET_NOT_AVAILABLE"
+    })
+    void aCommittedReadEndsWhereAFailoverCouldDropRecords(
+            byte isolation, long limit, long offset, String fetched, String latest) {
+        lead(6);
+        results.put("committedReadLimit", limit);
+        body.setIsolationLevel(isolation);
+
+        assertThat(fetch(offset, 1, -1)).isEqualTo(fetched);
+        assertThat(listOffsets(10, -1)).containsExactly(latest);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "4, 6, PENDING, KAFKA_STORAGE_ERROR",
+        "6, 7, PENDING, KAFKA_STORAGE_ERROR",
+        "4, 5, PENDING, ends at 6",
+        "4, 6, LOST, ends at 6"
+    })
+    void aFollowerKeepsWhatMayBeTheOnlyCopyOfItsLeadersDamage(
+            long from, long to, DamagedRange.State state, String expected) {
+        lead(0);
+        asFollower(2);
+        session.recognizeAsBroker();
+        results.put(
+                "view",
+                overriding(
+                        LogView.class,
+                        replica.replica().view(),
+                        Map.of("damage", List.of(new DamagedRange(from, to, from, state)))));
+
+        assertThat(fetch(7, 1, 0)).isEqualTo(expected);
     }
 }

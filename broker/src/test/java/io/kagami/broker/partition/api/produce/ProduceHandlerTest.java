@@ -1,21 +1,31 @@
 package io.kagami.broker.partition.api.produce;
 
+import static io.kagami.broker.metadata.core.TestCluster.PARTITION;
 import static io.kagami.broker.partition.HostedReplica.PLAIN;
 import static io.kagami.broker.partition.HostedReplica.batch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kagami.broker.metadata.core.ForwardingSet;
+import io.kagami.broker.metadata.core.MirrorRecord;
+import io.kagami.broker.metadata.core.ReplicationChange;
 import io.kagami.broker.network.CloseConnection;
 import io.kagami.broker.network.Session;
 import io.kagami.broker.partition.HostedReplica;
+import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Forwarding;
+import io.kagami.mirror.ports.ClientWrite;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
+import io.netty.buffer.Unpooled;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -40,23 +50,37 @@ class ProduceHandlerTest {
     @AutoClose
     private HostedReplica replica;
 
+    private final List<ClientWrite> forwarded = new ArrayList<>();
+    private ProduceHandler handler;
+    private String transactionalId;
+
     private CompletableFuture<List<PartitionProduceResponse>> produce(int acks, ByteBuffer... batches) {
         TopicProduceData topic =
                 new TopicProduceData().setName(replica.replica().topic());
         Stream.of(batches)
                 .forEach(batch -> topic.partitionData()
                         .add(new PartitionProduceData().setRecords(MemoryRecords.readableRecords(batch))));
-        ProduceRequestData body = new ProduceRequestData().setAcks((short) acks).setTimeoutMs(1_000);
+        ProduceRequestData body = new ProduceRequestData()
+                .setAcks((short) acks)
+                .setTimeoutMs(1_000)
+                .setTransactionalId(transactionalId);
         body.topicData().add(topic);
-        ProduceHandler handler = new ProduceHandler(
-                replica.table,
-                (partition, batch, id, version) -> partition.append(batch),
-                new ForwardedWrites(replica.table, (mirror, writes) -> {}),
-                new PendingFailovers(replica.table),
-                1 << 20,
-                InstantSource.system());
+        handler = handler != null
+                ? handler
+                : new ProduceHandler(
+                        replica.table,
+                        (partition, batch, id, version) -> partition.append(batch),
+                        new ForwardedWrites(replica.table, (mirror, writes) -> forwarded.addAll(writes)),
+                        new PendingFailovers(replica.table),
+                        1 << 20,
+                        InstantSource.system());
         return handler.handle(
-                        new Request(null, new RequestHeaderData().setRequestApiVersion((short) 12), body, null, 0),
+                        new Request(
+                                null,
+                                new RequestHeaderData().setRequestApiVersion((short) 12),
+                                body,
+                                Unpooled.EMPTY_BUFFER,
+                                0),
                         new Session(new InetSocketAddress(0), "TEST"))
                 .thenApply(response -> ((ProduceResponseData) response)
                         .responses()
@@ -136,6 +160,42 @@ class ProduceHandlerTest {
                 .extracting(each -> each.batchIndex())
                 .containsExactly(1);
         assertThatThrownBy(produce(0, keyless.build())::join).hasCauseInstanceOf(CloseConnection.class);
+        replica.assertLog(0, 6);
+    }
+
+    private static BatchBuilder sequence(long producerId, int sequence) {
+        return new BatchBuilder(Codec.NONE)
+                .producer(producerId, (short) 0, sequence)
+                .append(1, null, new byte[1]);
+    }
+
+    @Test
+    void noBatchOvertakesOneOfItsProducerThatWasRefusedBeforeTheFailover() {
+        replica = new HostedReplica(directory, PLAIN, "m", 1);
+        Errors retry = ClientWrite.NOT_SENT;
+        assertThat(errors(produce(1, sequence(0, 0).build()))).containsExactly(retry);
+        replica.apply(new MirrorRecord.DesiredSet("m", List.of("t"), Desired.STOPPED, Set.of()));
+        replica.apply(new ReplicationChange.MirrorsReleased(List.of(new ReplicationChange.Release(
+                PARTITION, replica.replica().tenure(), replica.cluster.state().index(), 0))));
+
+        assertThat(errors(produce(1, sequence(1, 1).build()))).containsExactly(Errors.NONE);
+        assertThat(errors(produce(1, sequence(0, 1).build()))).containsExactly(retry);
+        assertThat(errors(produce(1, sequence(0, 0).build()))).containsExactly(Errors.NONE);
+        assertThat(errors(produce(1, sequence(0, 1).build()))).containsExactly(Errors.NONE);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, 1", "true, 0"})
+    void aTransactionIsNotForwarded(boolean transactional, int batches) {
+        replica = new HostedReplica(directory, PLAIN, "m", 1);
+        replica.apply(
+                new ForwardingSet("m", -1, List.of(PARTITION.topicId()), Forwarding.Stage.OFF, Forwarding.Stage.OPEN));
+        transactionalId = "x";
+
+        var response = produce(1, (transactional ? sequence(7, 0).transactional() : sequence(7, 0)).build());
+
+        assertThat(forwarded).hasSize(batches);
+        assertThat(response.isDone()).isEqualTo(transactional);
         replica.assertLog(0, 6);
     }
 }
