@@ -114,6 +114,13 @@ public final class Churn {
         }
     }
 
+    /** Creates a topic for transactions, unless all names are in use. */
+    public void createTransactional() {
+        if (kinds.size() < NAMES_MAX) {
+            create(Kind.TRANSACTIONAL);
+        }
+    }
+
     private String nextName() {
         return "temp" + kinds.size();
     }

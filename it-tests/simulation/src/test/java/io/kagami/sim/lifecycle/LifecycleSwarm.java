@@ -40,6 +40,7 @@ public final class LifecycleSwarm {
     private static final int RESPONSE_MS_MAX = 12_000;
     private static final int FAULTS_MS = 30_000;
 
+    private static final int UNLISTED_MS_MAX = 20_000;
     private static final int BRIEF_STEPS = 4;
     private static final int MISTAKE_STEPS = 20;
     private static final int BUCKET_STEPS = 16;
@@ -63,6 +64,7 @@ public final class LifecycleSwarm {
     private final KagamiProducer probe;
     private final boolean brief;
     private List<PrefixedSource> prefixed = List.of();
+    private boolean outgrowsListing;
     private boolean faultsRun;
     private String topic = LifecycleWorld.TOPICS.get(0);
 
@@ -196,8 +198,9 @@ public final class LifecycleSwarm {
         simulated.describe(mix.toString());
         LifecycleWorld world = new LifecycleWorld(simulated, mix, bucketMix.serverSettings(), outcome -> {});
         // From its next start on, this node's file would shorten the history.
-        simulated.nodes().stream().filter(node -> node.id() == 2).forEach(node -> node.settings()
-                .put("bucket.history.ms", "1000"));
+        simulated.nodes().stream()
+                .filter(node -> node.id() == 2)
+                .forEach(node -> node.settings().put("bucket.history.ms", "1000"));
         new LifecycleSwarm(world, brief)
                 .runBucket(new Backups(
                         world.mirror,
@@ -263,6 +266,7 @@ public final class LifecycleSwarm {
                         SourceProducer.firstId(swarm.world));
             }
             if (brief) {
+                swarm.outgrowsListing = seed % 3 == 0 && mix.pipelines().churns();
                 swarm.runBrief();
             } else {
                 swarm.run(new UserEvents(swarm.world, seed), Optional.empty());
@@ -288,6 +292,9 @@ public final class LifecycleSwarm {
         if (world.cutAudit != null) {
             world.cutAudit.facts().forEach(fact -> facts.add(fact.name()));
             world.pipelines.churn.changes().forEach(change -> facts.add("churn: " + change));
+        }
+        if (outgrowsListing) {
+            facts.add("source too large to list");
         }
         if (facts.contains(CutAudit.Fact.CUT.name())) {
             world.outcomes.accept(Outcome.CUT);
@@ -321,12 +328,24 @@ public final class LifecycleSwarm {
         world.pipelines.delayFetches(Mix.pick(random, List.of(0, 1_000, 2_000)));
         world.mirror.run(SETTLE_MS);
         world.simulated.nodes().forEach(node -> node.metadata().slow(mix.metadataFlushMs()));
+        if (outgrowsListing) {
+            hideNewTopic();
+        }
         for (int step = 0; step < BRIEF_STEPS; step++) {
             if (random.nextInt(BRIEF_STEPS) == 0) {
                 disaster.startFault();
             }
             step();
         }
+    }
+
+    /** Transactions use a topic that no listing shows, and then another coordinator must not take it for newer than its cut. */
+    private void hideNewTopic() {
+        sourceFaults.outgrowListing(UNLISTED_MS_MAX);
+        world.pipelines.churn.createTransactional();
+        world.mirror.run(SETTLE_MS);
+        faults.kill(world.mirror.coordinator());
+        world.mirror.run(random.nextInt(UNLISTED_MS_MAX));
     }
 
     private void failOverSoon(Disaster disaster) {

@@ -96,6 +96,13 @@ final class SourceFaults {
         }
     }
 
+    /** For up to this time, a request for all topics gets more than a client accepts. */
+    void outgrowListing(int msMax) {
+        world.simulated.note("FAULT", "source: too large to list");
+        world.source.tooLargeToList = true;
+        later(msMax, () -> world.source.tooLargeToList = false);
+    }
+
     private List<SourceLog> otherLogs() {
         return world.source.topics.values().stream()
                 .filter(topic -> !LifecycleWorld.TOPICS.contains(topic.name))
@@ -130,8 +137,12 @@ final class SourceFaults {
     }
 
     private void later(Runnable repair) {
+        later(DOWN_MS_MAX, repair);
+    }
+
+    private void later(int msMax, Runnable repair) {
         repairs.add(repair);
-        world.source.env.after(world.random.nextInt(DOWN_MS_MAX), () -> {
+        world.source.env.after(world.random.nextInt(msMax), () -> {
             if (repairs.remove(repair)) {
                 repair.run();
             }
