@@ -21,6 +21,7 @@ import io.kagami.sim.source.TransactionalId;
 import io.kagami.sim.source.Transactions;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
@@ -175,6 +176,20 @@ class DefaultCutTest {
 
             assertCause(ok(world.operator.stop("all")).notices(), StatusCode.CUT_NOT_USED, StatusCode.CUT_DENIED);
             assertThat(TOPICS).allMatch(topic -> world.writable(topic, 0) && saysTorn(topic));
+        });
+    }
+
+    @Test
+    void aTopicThatIsForwardedWhileTheGapsAreSizedRefusesTheFailover() {
+        scenario(1, () -> {
+            startWithTransfer();
+            CompletableFuture<MirrorResponse> failover = world.operator.async(() -> world.operator.stop("all"));
+            world.run(100);
+            ok(world.operator.forward("debits"));
+            world.await("the failover's response", failover::isDone);
+            assertThat(TargetWorld.refusal(failover.join())).containsOnly(StatusCode.CUT_FORWARDED);
+            ok(world.operator.stop("all"));
+            assertThat(Stops.receipt(world, "debits").cut()).isNull();
         });
     }
 

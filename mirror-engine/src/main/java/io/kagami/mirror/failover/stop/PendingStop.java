@@ -34,6 +34,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.ToLongFunction;
 import org.apache.kafka.common.protocol.Errors;
 
 /** One stop command until its response: which topics it still covers, and its results so far. Used on the mirror's loop only. */
@@ -48,8 +49,8 @@ final class PendingStop {
     private final Set<String> settled = new HashSet<>();
 
     private final Set<String> alreadyStopped = new TreeSet<>();
-    /** The index of each topic's desired state when it was last admitted. */
-    private final Map<String, Long> admittedIndexes = new HashMap<>();
+    /** Each topic as it was when it was last admitted. */
+    private final Map<String, LocalTopic> asAdmitted = new HashMap<>();
 
     private FailoverOptions options;
 
@@ -148,7 +149,7 @@ final class PendingStop {
                     ? verdict.cause()
                     : options.drains() ? drainRefusal(topic, statuses) : failoverRefusal(topic, pair);
             if (refusal == null) {
-                admittedIndexes.put(topic.name(), topic.desiredIndex());
+                asAdmitted.put(topic.name(), topic);
                 operation.expiry(topic.name()).ifPresentOrElse(this::add, () -> topics.add(topic));
             } else {
                 add(TopicResults.invalidState(topic.name(), refusal));
@@ -182,8 +183,29 @@ final class PendingStop {
     }
 
     private boolean isRecopiedSinceAdmission(LocalTopic topic) {
-        return topic.role().refill() == Refill.RECOPY
-                && topic.desiredIndex() > admittedIndexes.getOrDefault(topic.name(), Long.MAX_VALUE);
+        return topic.role().refill() == Refill.RECOPY && hasRisen(topic, LocalTopic::desiredIndex);
+    }
+
+    /**
+     * Refuses a failover to the cut if a topic has been forwarded since its admission, because the cut lacks the writes that this cluster has
+     * acknowledged since. Returns the topics that may still stop.
+     */
+    List<String> unlessForwarded(List<String> admitted) {
+        List<String> forwarded = admitted.stream()
+                .flatMap(name -> mirror.cluster().topic(name).stream())
+                .filter(topic -> hasRisen(topic, LocalTopic::forwardingIndex))
+                .map(LocalTopic::name)
+                .toList();
+        if (!options.isConsistent() || forwarded.isEmpty()) {
+            return admitted;
+        }
+        Notice cause = StatusCode.CUT_FORWARDED.about(Texts.some(forwarded));
+        admitted.forEach(topic -> refuse(topic, cause));
+        return List.of();
+    }
+
+    private boolean hasRisen(LocalTopic topic, ToLongFunction<LocalTopic> index) {
+        return index.applyAsLong(topic) > index.applyAsLong(asAdmitted.getOrDefault(topic.name(), topic));
     }
 
     /** A stored gap does not apply to a topic that was drained or failed over before this command. */

@@ -250,7 +250,7 @@ final class StopRun implements Steps<StopState> {
         if (operation.hasEnded()) {
             return CompletableFuture.completedFuture(null);
         }
-        List<String> topics = stop.withoutRecopies(admitted, proposedRecopies.get());
+        List<String> topics = stop.withoutRecopies(stop.unlessForwarded(admitted), proposedRecopies.get());
         stopped.addAll(topics);
         stopped.addAll(stop.alreadyStopped());
         advance();
