@@ -26,6 +26,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -46,6 +47,9 @@ public final class FakeCluster implements ClusterClient {
     /** The responses to these private requests are lost. */
     public Predicate<Body> unanswered = request -> false;
 
+    /** Every request fails with it, unless it is null. */
+    public Throwable failure;
+
     public boolean closed;
     /** Replaces the response to a dry run. */
     public CompletableFuture<MirrorResponse> dryRun;
@@ -60,6 +64,9 @@ public final class FakeCluster implements ClusterClient {
 
     @Override
     public CompletableFuture<Reply> sendToAny(ApiMessage request) {
+        if (failure != null) {
+            return CompletableFuture.failedFuture(failure);
+        }
         if (dies || (request instanceof PrivateMessage sent && unanswered.test(sent.body()))) {
             return CompletableFuture.failedFuture(new AnswerLost("connection ended: closed by the peer", null));
         }
@@ -105,10 +112,17 @@ public final class FakeCluster implements ClusterClient {
 
     /** Gives the cluster one broker, which has these topics. */
     public void serve(ClusterMetadata.Topic... topics) {
+        serve(1, topics);
+    }
+
+    /** The brokers are numbered from 1, and share all responses. */
+    public void serve(int brokers, ClusterMetadata.Topic... topics) {
         metadata = new ClusterMetadata(
                 "c",
                 BROKER.id(),
-                Map.of(BROKER.id(), BROKER),
+                IntStream.rangeClosed(1, brokers)
+                        .boxed()
+                        .collect(Collectors.toMap(id -> id, id -> new Node(id, BROKER.host(), BROKER.port()))),
                 Stream.of(topics).collect(Collectors.toMap(ClusterMetadata.Topic::name, topic -> topic)),
                 true);
     }

@@ -24,6 +24,7 @@ import io.kagami.mirror.ports.BrokerPorts;
 import io.kagami.mirror.ports.FailoverStore;
 import io.kagami.mirror.ports.InternalRecords;
 import io.kagami.mirror.ports.Leadership;
+import io.kagami.mirror.ports.LocalAcls;
 import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
@@ -39,6 +40,8 @@ import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.Statuses;
+import io.kagami.mirror.sync.Syncs;
+import io.kagami.mirror.sync.configs.ConfigSync;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.status.StatusCode;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -116,6 +119,12 @@ public final class MirrorFixture {
 
     /** Both clusters begin with the topic "t", which has one partition. */
     public MirrorFixture() {
+        this(Map.of());
+    }
+
+    /** @param fixedConfigs those that a running mirror cannot change */
+    public MirrorFixture(Map<String, String> fixedConfigs) {
+        configs.putAll(fixedConfigs);
         Leadership leadership = port(
                 Leadership.class,
                 Map.of(
@@ -227,6 +236,24 @@ public final class MirrorFixture {
         mirror.settings().change(MirrorConfig.parse(configs));
     }
 
+    /** See {@link EngineOptions#bufferBytes} and {@link EngineOptions#cutBytes}. */
+    public void setSizes(long bufferBytes, long cutBytes) {
+        EngineOptions usual = EngineOptions.DEFAULT;
+        mirror.settings()
+                .change(new EngineOptions(
+                        usual.refreshIntervalMs(),
+                        usual.adaptsRefresh(),
+                        usual.fetchersPerBroker(),
+                        usual.retry(),
+                        usual.inFlightBytesMax(),
+                        usual.frameBytesMax(),
+                        usual.bytesPerSecond(),
+                        usual.sourceHosts(),
+                        usual.extraConnections(),
+                        bufferBytes,
+                        cutBytes));
+    }
+
     /** Creates or replaces the topic on both clusters. */
     public void addTopic(String name, int partitions) {
         topics.put(name, new LocalTopic(name, TOPIC_ID, partitions, MIRRORED, TOPIC_ID, 1, -1, 0));
@@ -238,10 +265,27 @@ public final class MirrorFixture {
         assertThat(run(source.metadata(null))).isCompleted();
     }
 
+    /** Syncs that run no round. */
+    public Syncs idleSyncs() {
+        cluster.putIfAbsent("acls", any -> port(LocalAcls.class, "hasAuthorizer", none -> false));
+        Syncs syncs = new Syncs(mirror, source, leaders, new ConfigSync(mirror, source, leaders), loop::elapsedMs);
+        syncs.close();
+        return syncs;
+    }
+
+    /** @param names separated by spaces */
+    public List<LocalTopic> topics(String names) {
+        return Stream.of(names.split(" ")).map(topics::get).toList();
+    }
+
     /** Applies a command to the topic "t". */
     public LocalTopic setRole(TopicRole role) {
+        return setRole("t", role);
+    }
+
+    public LocalTopic setRole(String topic, TopicRole role) {
         return topics.compute(
-                "t",
+                topic,
                 (name, before) -> new LocalTopic(
                         name,
                         TOPIC_ID,

@@ -22,15 +22,18 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.LongFunction;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
@@ -73,6 +76,9 @@ public final class StubSource implements ClusterClient {
     /** By group, its offset in the first partition of every topic. */
     public final Map<String, Long> groups = new TreeMap<>();
 
+    /** They are not listed, and OffsetFetch refuses them. */
+    public final Set<String> deniedGroups = new HashSet<>();
+
     public final List<FetchPartition> fetches = new ArrayList<>();
     /** Metadata then has only the topics that a request names. */
     public boolean tooLargeToList;
@@ -99,6 +105,7 @@ public final class StubSource implements ClusterClient {
                 ListGroupsRequestData.class,
                 request -> new ListGroupsResponseData()
                         .setGroups(groups.keySet().stream()
+                                .filter(group -> !deniedGroups.contains(group))
                                 .map(group ->
                                         new ListedGroup().setGroupId(group).setProtocolType("consumer"))
                                 .toList()));
@@ -146,6 +153,21 @@ public final class StubSource implements ClusterClient {
         return new PartitionData().setRecords(MemoryRecords.readableRecords(batches));
     }
 
+    /**
+     * The response to an OffsetFetch before version 8, for the first partition.
+     *
+     * @param topic null if the group has no offset
+     */
+    public static ApiMessage offsetOfOneGroup(String topic, long offset) {
+        var row = new OffsetFetchResponseData.OffsetFetchResponsePartition().setCommittedOffset(offset);
+        return new OffsetFetchResponseData()
+                .setTopics(Stream.ofNullable(topic)
+                        .map(name -> new OffsetFetchResponseData.OffsetFetchResponseTopic()
+                                .setName(name)
+                                .setPartitions(List.of(row)))
+                        .toList());
+    }
+
     private ApiMessage listOffsets(ListOffsetsRequestData request) {
         ListOffsetsResponseData response = new ListOffsetsResponseData();
         for (var topic : request.topics()) {
@@ -181,6 +203,11 @@ public final class StubSource implements ClusterClient {
     }
 
     private OffsetFetchResponseGroup offsetsOf(String group) {
+        if (deniedGroups.contains(group)) {
+            return new OffsetFetchResponseGroup()
+                    .setGroupId(group)
+                    .setErrorCode(Errors.GROUP_AUTHORIZATION_FAILED.code());
+        }
         var row = new OffsetFetchResponseData.OffsetFetchResponsePartitions().setCommittedOffset(groups.get(group));
         return new OffsetFetchResponseGroup()
                 .setGroupId(group)

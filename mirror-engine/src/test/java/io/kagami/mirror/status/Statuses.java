@@ -88,6 +88,12 @@ public final class Statuses {
                 List.of(details));
     }
 
+    /** Its leader has measured the source's end at this time. */
+    public static PartitionStatus measured(String topic, Phase phase, long logEnd, long sourceEnd, long atMs) {
+        return of(topic, state(phase, null, null), log(0, logEnd), -1, -1, null)
+                .withTimes(new SourceEnd(sourceEnd, atMs), logEnd == sourceEnd ? atMs : -1, atMs);
+    }
+
     public static StatusSnapshot snapshot(PartitionStatus... statuses) {
         return new StatusSnapshot(
                 Stream.of(statuses)

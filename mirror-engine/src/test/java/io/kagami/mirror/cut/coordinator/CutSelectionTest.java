@@ -80,10 +80,6 @@ class CutSelectionTest {
         store(List.of(), List.of());
     }
 
-    private List<LocalTopic> topics(String names) {
-        return Stream.of(names.split(" ")).map(fixture.topics::get).toList();
-    }
-
     private static List<Notice> naming(StatusCode code, String names) {
         return TopicResults.naming(code, names == null ? List.of() : List.of(names.split(" ")));
     }
@@ -97,7 +93,7 @@ class CutSelectionTest {
             Place placeOfU, String stopping, String torn, String behind) {
         standings.put("u", new TopicStanding(placeOfU, true));
         store();
-        assertThat(selection.caveats(topics(stopping)))
+        assertThat(selection.caveats(fixture.topics(stopping)))
                 .isEqualTo(new CutSelection.Caveats(
                         naming(StatusCode.CUT_TOPICS_TORN, torn), naming(StatusCode.CUT_TOPICS_BEHIND, behind)));
     }
@@ -106,7 +102,7 @@ class CutSelectionTest {
     void itAlsoNamesTheTopicsThatWereNeverMirroredAndThoseThatHaveGrown() {
         store(List.of("missed"), List.of("undiscovered"));
         fixture.addTopic("t", 2);
-        assertThat(selection.caveats(topics("t u")))
+        assertThat(selection.caveats(fixture.topics("t u")))
                 .isEqualTo(new CutSelection.Caveats(
                         naming(StatusCode.CUT_TOPICS_TORN, "missed"),
                         naming(StatusCode.CUT_TOPICS_BEHIND, "t undiscovered")));
@@ -143,7 +139,7 @@ class CutSelectionTest {
         List.of("new", "outside").forEach(this::mirror);
         Map<Uuid, List<CutHold>> holds =
                 new CutHolds(fixture.mirror, selection, null, any -> sourceStart, true).byTopic(false);
-        assertThat(topics("t plain new outside"))
+        assertThat(fixture.topics("t plain new outside"))
                 .flatMap(topic -> holds.get(topic.topicId()))
                 .containsExactly(
                         new CutHold(3, 2, heldStart, true),

@@ -17,6 +17,7 @@ import io.kagami.mirror.core.cut.LogScan;
 import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.core.cut.Piece;
 import io.kagami.mirror.core.offsets.GroupPosition;
+import io.kagami.mirror.cut.coordinator.core.ProvenCut;
 import io.kagami.mirror.peer.LeaderCalls.Scan;
 import io.kagami.mirror.ports.FailoverStore.Table;
 import io.kagami.mirror.ports.InternalRecords.OffsetRecord;
@@ -24,7 +25,6 @@ import io.kagami.mirror.ports.InternalRecords.StateRecord;
 import io.kagami.mirror.ports.InternalRecords.Step;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.sync.Syncs;
-import io.kagami.mirror.sync.configs.ConfigSync;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.status.Notice;
@@ -63,6 +63,7 @@ final class KeeperFixture {
     final MirrorFixture fixture = new MirrorFixture();
     final MemoryStore store = new MemoryStore();
     final StoredCut stored = new StoredCut(fixture.mirror);
+    final Syncs syncs = fixture.idleSyncs();
     final CutKeeper keeper;
 
     /** The times at which a session has started. */
@@ -87,6 +88,17 @@ final class KeeperFixture {
     long sourceStartOffset;
     boolean sparse;
     Cuts truncations = Cuts.NONE;
+
+    /** By topic. */
+    final Map<String, Errors> fetchErrors = new HashMap<>();
+
+    final Map<String, Errors> listErrors = new HashMap<>();
+
+    /** By internal topic, how far ListOffsets is ahead of the high watermark in fetch responses. */
+    final Map<String, Long> unserved = new HashMap<>();
+
+    /** The topic of each fetch. */
+    final List<String> fetches = new ArrayList<>();
 
     private final List<Piece> pieces = new ArrayList<>();
     private final Map<String, List<ByteBuffer>> internalLogs =
@@ -118,15 +130,6 @@ final class KeeperFixture {
             holds.add((Map<Uuid, List<CutHold>>) arguments[0]);
             return holdResponse;
         });
-        List.of("acls", "topicDeltas").forEach(unused -> fixture.cluster.put(unused, any -> null));
-        Syncs syncs = new Syncs(
-                fixture.mirror,
-                fixture.source,
-                fixture.leaders,
-                new ConfigSync(fixture.mirror, fixture.source, fixture.leaders),
-                fixture.loop::elapsedMs);
-        // A session asks for a sync of all groups, whose ports are missing here.
-        syncs.close();
         keeper = new CutKeeper(
                 fixture.mirror,
                 fixture.source,
@@ -169,6 +172,20 @@ final class KeeperFixture {
         fixture.client.putTopic(topic, idOf(topic), 1, Errors.NONE);
     }
 
+    /** A session that no keeper runs. */
+    CutSession newSession() {
+        CutMembers members = fixture.result(CutMembers.read(fixture.mirror, fixture.source, stored));
+        return new CutSession(fixture.mirror, fixture.source, fixture.leaders, syncs, members, () -> holdResponse);
+    }
+
+    /** Runs enough rounds to prove a cut, and tolerates a source that cannot be read. */
+    Optional<ProvenCut> prove(CutSession session) {
+        for (int round = 0; round < 6; round++) {
+            fixture.result(session.round(true, (id, truncated) -> {}), 100);
+        }
+        return session.tracker().takeCut(true);
+    }
+
     /** Appends a transactional record to t-0. */
     void beginTransaction() {
         openOffset = endOffset++;
@@ -183,12 +200,24 @@ final class KeeperFixture {
 
     /** Appends a commit to the transaction log, and no marker. */
     void logCommit(int transactionVersion, PartitionName partition) {
-        for (Step step : List.of(Step.PREPARE_COMMIT, Step.COMPLETE_COMMIT)) {
-            append(
-                    TRANSACTIONS_TOPIC,
-                    new BatchBuilder(Codec.NONE),
-                    new StateRecord("id", step, PRODUCER, (short) 0, transactionVersion == 2, Set.of(partition)));
-        }
+        log(Step.PREPARE_COMMIT, transactionVersion, partition);
+        log(Step.COMPLETE_COMMIT, transactionVersion, partition);
+    }
+
+    void log(Step step, int transactionVersion, PartitionName partition) {
+        append(
+                TRANSACTIONS_TOPIC,
+                new BatchBuilder(Codec.NONE),
+                new StateRecord("id", step, PRODUCER, (short) 0, transactionVersion == 2, Set.of(partition)));
+    }
+
+    /** Commits the group's offset for t-0 without a transaction. */
+    void commitPlainOffset(String group, long offset) {
+        fixture.client.groups.put(group, offset);
+        append(
+                OFFSETS_TOPIC,
+                new BatchBuilder(Codec.NONE),
+                new OffsetRecord(group, LOG, GroupPosition.consumer(offset, -1, "")));
     }
 
     /** Commits the group's offset for t-0 in a transaction. */
@@ -234,7 +263,8 @@ final class KeeperFixture {
         boolean stable = request.isolationLevel() == IsolationLevel.READ_COMMITTED.id();
         Map<PartitionName, Long> ends =
                 new HashMap<>(Map.of(LOG, stable ? Math.min(openOffset, endOffset) : endOffset));
-        internalLogs.forEach((topic, log) -> ends.put(new PartitionName(topic, 0), (long) log.size()));
+        internalLogs.forEach(
+                (topic, log) -> ends.put(new PartitionName(topic, 0), log.size() + unserved.getOrDefault(topic, 0L)));
         ListOffsetsResponseData response = new ListOffsetsResponseData();
         for (var topic : request.topics()) {
             if (topic.name().equals(OFFSETS_TOPIC)) {
@@ -246,6 +276,9 @@ final class KeeperFixture {
                             .setPartitions(topic.partitions().stream()
                                     .map(each -> new ListOffsetsPartitionResponse()
                                             .setPartitionIndex(each.partitionIndex())
+                                            .setErrorCode(listErrors
+                                                    .getOrDefault(topic.name(), Errors.NONE)
+                                                    .code())
                                             .setOffset(ends.getOrDefault(
                                                     new PartitionName(topic.name(), each.partitionIndex()), 0L)))
                                     .toList()));
@@ -254,10 +287,13 @@ final class KeeperFixture {
     }
 
     private ApiMessage fetch(FetchRequestData request) {
-        List<ByteBuffer> log = internalLogs.get(request.topics().get(0).topic());
+        String topic = request.topics().get(0).topic();
+        fetches.add(topic);
+        List<ByteBuffer> log = internalLogs.get(topic);
         int offset = (int) request.topics().get(0).partitions().get(0).fetchOffset();
-        PartitionData data =
-                StubSource.records(offset < log.size() ? log.get(offset).duplicate() : ByteBuffer.allocate(0));
+        PartitionData data = StubSource.records(
+                        offset < log.size() ? log.get(offset).duplicate() : ByteBuffer.allocate(0))
+                .setErrorCode(fetchErrors.getOrDefault(topic, Errors.NONE).code());
         return new FetchResponseData()
                 .setResponses(List.of(
                         new FetchableTopicResponse().setPartitions(List.of(data.setHighWatermark(log.size())))));
