@@ -124,6 +124,12 @@ public final class MirrorFixture {
 
     /** Both clusters begin with the topic "t", which has one partition. */
     public MirrorFixture() {
+        this(Map.of());
+    }
+
+    /** @param fixedConfigs those that a running mirror cannot change */
+    public MirrorFixture(Map<String, String> fixedConfigs) {
+        configs.putAll(fixedConfigs);
         Leadership leadership = port(
                 Leadership.class,
                 Map.of(
@@ -237,20 +243,7 @@ public final class MirrorFixture {
 
     /** Gives the node the policy of {@code kagami move}. */
     public void makeBuffer() {
-        EngineOptions now = mirror.options();
-        mirror.settings()
-                .change(new EngineOptions(
-                        now.refreshIntervalMs(),
-                        now.adaptsRefresh(),
-                        now.fetchersPerBroker(),
-                        now.retry(),
-                        now.inFlightBytesMax(),
-                        now.frameBytesMax(),
-                        now.bytesPerSecond(),
-                        now.sourceHosts(),
-                        now.extraConnections(),
-                        1 << 30,
-                        now.cutBytes()));
+        setSizes(1 << 30, mirror.options().cutBytes());
     }
 
     /** The node gets no authorizer. */
@@ -274,6 +267,24 @@ public final class MirrorFixture {
         return other;
     }
 
+    /** See {@link EngineOptions#bufferBytes} and {@link EngineOptions#cutBytes}. */
+    public void setSizes(long bufferBytes, long cutBytes) {
+        EngineOptions usual = mirror.options();
+        mirror.settings()
+                .change(new EngineOptions(
+                        usual.refreshIntervalMs(),
+                        usual.adaptsRefresh(),
+                        usual.fetchersPerBroker(),
+                        usual.retry(),
+                        usual.inFlightBytesMax(),
+                        usual.frameBytesMax(),
+                        usual.bytesPerSecond(),
+                        usual.sourceHosts(),
+                        usual.extraConnections(),
+                        bufferBytes,
+                        cutBytes));
+    }
+
     /** Creates or replaces the topic on both clusters. */
     public void addTopic(String name, int partitions) {
         topics.put(name, new LocalTopic(name, TOPIC_ID, partitions, MIRRORED, TOPIC_ID, 1, -1, 0));
@@ -285,10 +296,27 @@ public final class MirrorFixture {
         assertThat(run(source.metadata(null))).isCompleted();
     }
 
+    /** Syncs that run no round. */
+    public Syncs idleSyncs() {
+        cluster.putIfAbsent("acls", any -> port(LocalAcls.class, "hasAuthorizer", none -> false));
+        Syncs syncs = new Syncs(mirror, source, leaders, new ConfigSync(mirror, source, leaders), loop::elapsedMs);
+        syncs.close();
+        return syncs;
+    }
+
+    /** @param names separated by spaces */
+    public List<LocalTopic> topics(String names) {
+        return Stream.of(names.split(" ")).map(topics::get).toList();
+    }
+
     /** Applies a command to the topic "t". */
     public LocalTopic setRole(TopicRole role) {
+        return setRole("t", role);
+    }
+
+    public LocalTopic setRole(String topic, TopicRole role) {
         return topics.compute(
-                "t",
+                topic,
                 (name, before) -> new LocalTopic(
                         name,
                         TOPIC_ID,
