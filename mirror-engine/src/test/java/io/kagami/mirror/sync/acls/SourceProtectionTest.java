@@ -3,6 +3,7 @@ package io.kagami.mirror.sync.acls;
 import static io.kagami.mirror.MirrorFixture.MIRRORED;
 import static io.kagami.mirror.Ports.port;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.kagami.mirror.MirrorFixture;
 import io.kagami.mirror.core.role.TopicRole;
 import io.kagami.mirror.ports.LocalAcls;
