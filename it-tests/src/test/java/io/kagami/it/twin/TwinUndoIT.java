@@ -15,6 +15,7 @@ import io.kagami.protocol.status.KeptItem;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -59,7 +60,15 @@ class TwinUndoIT {
             awaitKept(kagami, twins.names());
             String[] all =
                     Stream.concat(Stream.of("--timeout=2m"), Stream.of(options)).toArray(String[]::new);
-            twins.admit(topics -> causes(mirror.run("undo", topics, all)));
+            // An undo goes on with the topics that are not tied to a refused one, and a second one would find nothing.
+            Set<String> open = new HashSet<>(twins.names());
+            twins.admit(topics -> {
+                List<String> left = topics.stream().filter(open::contains).toList();
+                List<Problem> problems = left.isEmpty() ? List.of() : mirror.run("undo", left, all);
+                open.removeIf(topic -> problems.stream()
+                        .noneMatch(problem -> problem.topic() == null || topic.equals(problem.topic())));
+                return causes(problems);
+            });
         }
     }
 

@@ -97,8 +97,10 @@ class ManagedRightsIT {
         Fill.create(source.plaintext(), topic, 1, Map.of());
         Fill.one(source.plaintext(), topic);
         TestAcls.create(source.admin(), acls);
-        Eventually.succeeds(SOON, () -> assertThat(TestAcls.list(source.admin()))
-                .containsAll(Stream.of(acls).map(TestAcls::parse).toList()));
+        Eventually.succeeds(
+                SOON,
+                () -> assertThat(TestAcls.list(source.admin()))
+                        .containsAll(Stream.of(acls).map(TestAcls::parse).toList()));
         Path file = Commands.mirrorFile(
                 proxy,
                 "topics.include=" + topic,
@@ -218,7 +220,8 @@ class ManagedRightsIT {
         try (VendorProxy proxy = new VendorProxy(source.plaintext(), Profile.KAFKA)) {
             Fill.create(source.plaintext(), topic, 1, Map.of());
             Fill.one(source.plaintext(), topic);
-            Path file = Commands.mirrorFile(proxy, "topics.include=__amazon.*", "logins.exclude=.*");
+            Path file =
+                    Commands.mirrorFile(proxy, "topics.include=__amazon.*", "topics.exclude=__.*", "logins.exclude=.*");
             String warning = StatusCode.CONNECT_OFFSETS_EXCLUDED.name();
             assertThat(kagami.mirrors("plan connect --mirror-config " + file).findings("WARNING"))
                     .contains(warning);
