@@ -91,12 +91,13 @@ class VendorLoginsIT {
     }
 
     private Stream<String> keys(String section) {
-        return GUIDE.code(section, "properties").stream().map(line -> line.replace("SASL_SSL", "SASL_PLAINTEXT")
-                .replace("/opt/kagami/plugins", plugins.toString())
-                .replace("ROLE_ARN", CloudMock.ROLE_ARN)
-                .replace("TOKEN_URL", tokens.tokenUrl())
-                .replace("CLIENT_ID", CLIENT)
-                .replace("SECRET", SECRET));
+        return GUIDE.code(section, "properties").stream()
+                .map(line -> line.replace("SASL_SSL", "SASL_PLAINTEXT")
+                        .replace("/opt/kagami/plugins", plugins.toString())
+                        .replace("ROLE_ARN", CloudMock.ROLE_ARN)
+                        .replace("TOKEN_URL", tokens.tokenUrl())
+                        .replace("CLIENT_ID", CLIENT)
+                        .replace("SECRET", SECRET));
     }
 
     private String clientFile(String section, VendorProxy proxy, String... more) throws IOException {
@@ -111,7 +112,10 @@ class VendorLoginsIT {
     }
 
     private KagamiProcess kagamiFor(List<String> sections) {
-        Map<String, String> config = new HashMap<>();
+        // A node without an authorizer does not push with a mirror's login.
+        Map<String, String> config = new HashMap<>(Map.of(
+                "authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+                "super.users", "User:ANONYMOUS"));
         sections.stream()
                 .flatMap(this::keys)
                 .filter(line -> line.startsWith("mirror."))
@@ -148,8 +152,9 @@ class VendorLoginsIT {
         Map<String, Predicate<Login>> expected = new LinkedHashMap<>();
         expected.put(IAM, VendorLoginsIT::hasRole);
         expected.put("Amazon MSK with IAM tokens", login -> signedPart(login).contains(CloudMock.ROLE_KEY));
-        expected.put("Google Managed Service for Apache Kafka", login -> signedPart(login)
-                .equals(GoogleAccount.ACCESS_TOKEN));
+        expected.put(
+                "Google Managed Service for Apache Kafka",
+                login -> signedPart(login).equals(GoogleAccount.ACCESS_TOKEN));
         expected.put("Confluent Cloud with an API key", new Login("PLAIN", "\0API_KEY\0" + SECRET)::equals);
         expected.put(
                 "Confluent Cloud with OAuth",
@@ -193,10 +198,12 @@ class VendorLoginsIT {
                     () -> Fill.get(
                             atSource.alterConsumerGroupOffsets("billing", Map.of(orders, new OffsetAndMetadata(offset)))
                                     .all()));
-            Eventually.succeeds(PATIENCE, () -> assertThat(Fill.get(
-                                    atKagami.listConsumerGroupOffsets("billing").partitionsToOffsetAndMetadata())
-                            .get(orders))
-                    .returns(offset, OffsetAndMetadata::offset));
+            Eventually.succeeds(
+                    PATIENCE,
+                    () -> assertThat(Fill.get(atKagami.listConsumerGroupOffsets("billing")
+                                            .partitionsToOffsetAndMetadata())
+                                    .get(orders))
+                            .returns(offset, OffsetAndMetadata::offset));
         }
     }
 
