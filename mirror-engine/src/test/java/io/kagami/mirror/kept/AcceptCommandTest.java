@@ -20,7 +20,7 @@ import io.kagami.mirror.kept.core.Inventory;
 import io.kagami.mirror.kept.core.Item;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.operation.Operation;
-import io.kagami.mirror.operation.Operations;
+import io.kagami.mirror.operation.TestOperations;
 import io.kagami.mirror.ports.KeptRange;
 import io.kagami.mirror.ports.KeptRange.Purpose;
 import io.kagami.mirror.ports.LocalOperations;
@@ -141,7 +141,7 @@ class AcceptCommandTest {
     }
 
     private Operation request(Flag... permits) {
-        return Operations.begin(
+        return TestOperations.begin(
                 fixture.loop,
                 OperationRequest.accept(
                         "id", List.of("t"), items().stream().map(Item::id).toList(), Set.of(permits)));
@@ -163,7 +163,7 @@ class AcceptCommandTest {
                 40_000);
         return Stream.concat(
                         calls.stream(),
-                        Operations.results(operation).stream()
+                        TestOperations.results(operation).stream()
                                 .filter(result -> result.errorCode() != 0)
                                 .map(result -> result.causes().getFirst().code()))
                 .collect(joining(" "));

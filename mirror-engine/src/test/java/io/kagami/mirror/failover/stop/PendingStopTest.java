@@ -16,8 +16,7 @@ import io.kagami.mirror.core.role.TopicRole.Refill;
 import io.kagami.mirror.core.role.TopicRole.Trigger;
 import io.kagami.mirror.cut.coordinator.CutReview;
 import io.kagami.mirror.operation.Operation;
-import io.kagami.mirror.operation.Operations;
-import io.kagami.mirror.operation.ResumedOperations;
+import io.kagami.mirror.operation.TestOperations;
 import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalOperations;
@@ -64,7 +63,7 @@ class PendingStopTest {
     }
 
     private List<String> admit(String flags) {
-        return admit(ResumedOperations.resume(fixture.loop, request(flags), 0, 2));
+        return admit(TestOperations.resume(fixture.loop, request(flags), 0, 2));
     }
 
     private List<String> admit() {
@@ -80,7 +79,7 @@ class PendingStopTest {
 
     /** Ends the operation. */
     private StatusCode refusal(String topic) {
-        return Operations.results(stop.operation()).stream()
+        return TestOperations.results(stop.operation()).stream()
                 .filter(result -> result.topic().equals(topic) && result.errorCode() != 0)
                 .map(result -> StatusCode.valueOf(result.causes().getFirst().code()))
                 .findAny()
@@ -90,9 +89,9 @@ class PendingStopTest {
     @Test
     void anExclusionThatWorksOnlyAsAGlobRefusesTheCommand() {
         fixture.addTopic("test-1", 1);
-        assertThatThrownBy(() -> admit(Operations.begin(fixture.loop, request(null, "test*"))))
+        assertThatThrownBy(() -> admit(TestOperations.begin(fixture.loop, request(null, "test*"))))
                 .isInstanceOf(LocalCluster.Refused.class);
-        assertThat(admit(Operations.begin(fixture.loop, request(null, "test.*"))))
+        assertThat(admit(TestOperations.begin(fixture.loop, request(null, "test.*"))))
                 .containsExactly("t", "u");
     }
 
@@ -101,7 +100,7 @@ class PendingStopTest {
     void aResumedStopLeavesATopicAloneThatWasStartedAgainOrLongAgo(
             boolean startedAgain, long ageMs, StatusCode expected) {
         setRole(MIRRORED, startedAgain);
-        assertThat(admit(ResumedOperations.resume(fixture.loop, request("FORCE"), ageMs, 2))
+        assertThat(admit(TestOperations.resume(fixture.loop, request("FORCE"), ageMs, 2))
                         .contains("t"))
                 .isEqualTo(expected == null);
         assertThat(refusal("t")).isEqualTo(expected);
@@ -222,7 +221,8 @@ class PendingStopTest {
         MirrorFixture prefixed = new MirrorFixture(Map.of("topics.prefix", "eu."));
         prefixed.addTopic("eu.t", 1);
         prefixed.cluster.put("isPaired", any -> paired);
-        stop = new PendingStop(prefixed.mirror, prefixed.source, Operations.begin(prefixed.loop, request(flags, "t")));
+        stop = new PendingStop(
+                prefixed.mirror, prefixed.source, TestOperations.begin(prefixed.loop, request(flags, "t")));
         assertThat(admit().contains("eu.t")).isEqualTo(expected == null);
         assertThat(refusal("eu.t")).isEqualTo(expected);
     }

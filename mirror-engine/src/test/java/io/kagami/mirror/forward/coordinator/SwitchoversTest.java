@@ -11,7 +11,7 @@ import io.kagami.mirror.MirrorFixture;
 import io.kagami.mirror.core.Forwarding.Stage;
 import io.kagami.mirror.core.role.TopicRole;
 import io.kagami.mirror.loop.Stages;
-import io.kagami.mirror.operation.Operations;
+import io.kagami.mirror.operation.TestOperations;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalCluster.TopicDelta;
@@ -76,7 +76,7 @@ class SwitchoversTest {
     }
 
     private Switchovers.Attempt attempt() {
-        return switchovers.new Attempt(Operations.drain(fixture.loop, "t"), List.of(topic()), Map.of());
+        return switchovers.new Attempt(TestOperations.drain(fixture.loop, "t"), List.of(topic()), Map.of());
     }
 
     private Switchovers.Attempt closed() {
@@ -126,8 +126,9 @@ class SwitchoversTest {
     void aSecondDrainCanCloseTheTopicOnlyAfterTheFirstHasAbandonedIt() {
         Switchovers.Attempt first = closed();
         assertThatThrownBy(() -> attempt().close(1_000))
-                .isInstanceOfSatisfying(Refused.class, refused -> assertThat(refused.errorCode())
-                        .isEqualTo(Errors.REQUEST_TIMED_OUT.code()));
+                .isInstanceOfSatisfying(
+                        Refused.class,
+                        refused -> assertThat(refused.errorCode()).isEqualTo(Errors.REQUEST_TIMED_OUT.code()));
         assertThat(fixture.run(first.abandon())).isCompleted();
         assertThat(topic().role().holdsWrites()).isFalse();
         assertThat(fixture.error(closed().prove())).isEqualTo(Errors.NONE);

@@ -11,7 +11,7 @@ import io.kagami.mirror.core.acls.AclTexts;
 import io.kagami.mirror.core.push.Push.Stage;
 import io.kagami.mirror.core.role.TopicRole;
 import io.kagami.mirror.operation.Operation;
-import io.kagami.mirror.operation.Operations;
+import io.kagami.mirror.operation.TestOperations;
 import io.kagami.mirror.ports.LocalAcls;
 import io.kagami.mirror.ports.RetainedRecords;
 import io.kagami.protocol.status.MirrorOperation;
@@ -36,7 +36,11 @@ class HandoverCommandTest {
         new HandoverCommand(fixture.peers, fixture.stages, operation).run();
         fixture.node.loop.run(1_000);
         return fixture.changes.isEmpty()
-                ? Operations.results(operation).getFirst().causes().getFirst().code()
+                ? TestOperations.results(operation)
+                        .getFirst()
+                        .causes()
+                        .getFirst()
+                        .code()
                 : fixture.changes.getFirst().name();
     }
 
@@ -46,7 +50,7 @@ class HandoverCommandTest {
     }
 
     private String handOver(Flag option) {
-        return handOver(Operations.begin(fixture.node.loop, request(option)));
+        return handOver(TestOperations.begin(fixture.node.loop, request(option)));
     }
 
     /** This cluster has these ACLs, and the target has no authorizer. */
@@ -109,7 +113,7 @@ class HandoverCommandTest {
     void aSuccessorChecksATopicThatIsNotClosedYet(String condition, long ageMs, String expected) {
         raise(condition);
 
-        assertThat(handOver(Operations.resume(fixture.node.loop, request(null), ageMs, 7)))
+        assertThat(handOver(TestOperations.resume(fixture.node.loop, request(null), ageMs, 7)))
                 .isEqualTo(expected);
     }
 
@@ -117,7 +121,7 @@ class HandoverCommandTest {
     void aSuccessorContinuesWithAClosedTopic() {
         raise("denied reader");
         fixture.stage = Stage.RESTORING;
-        Operation operation = Operations.resume(fixture.node.loop, request(null), 0, 6);
+        Operation operation = TestOperations.resume(fixture.node.loop, request(null), 0, 6);
         new HandoverCommand(fixture.peers, fixture.stages, operation).run();
         fixture.node.loop.run(3_000);
 
@@ -131,7 +135,7 @@ class HandoverCommandTest {
         OperationRequest both = OperationRequest.resolved(
                 "id", MirrorOperation.Kind.HANDOVER, List.of("t", "u"), List.of(), Set.of(), 60_000);
 
-        assertThat(handOver(Operations.begin(fixture.node.loop, both))).isEqualTo("HANDOVER_CANCELLED");
+        assertThat(handOver(TestOperations.begin(fixture.node.loop, both))).isEqualTo("HANDOVER_CANCELLED");
     }
 
     @ParameterizedTest

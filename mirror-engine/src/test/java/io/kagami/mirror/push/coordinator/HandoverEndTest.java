@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.mirror.core.push.Push.Stage;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.operation.Operation;
-import io.kagami.mirror.operation.Operations;
+import io.kagami.mirror.operation.TestOperations;
 import io.kagami.mirror.ports.LocalPushes;
 import io.kagami.protocol.status.MirrorOperation;
 import java.time.Instant;
@@ -74,7 +74,8 @@ class HandoverEndTest {
         fixture.stage = Stage.RESTORING;
         fixture.report(0, 120, lag, false);
         fixture.node.client.endOffsets.put(0, end);
-        Operation operation = Operations.begin(fixture.node.loop, PushFixture.request(MirrorOperation.Kind.HANDOVER));
+        Operation operation =
+                TestOperations.begin(fixture.node.loop, PushFixture.request(MirrorOperation.Kind.HANDOVER));
         fixture.stages.claim(List.of("t"), operation);
         HandoverRun run = new HandoverRun(
                 fixture.peers,

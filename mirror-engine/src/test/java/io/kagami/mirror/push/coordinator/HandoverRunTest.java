@@ -9,7 +9,7 @@ import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.core.push.Push.Stage;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.loop.Stages;
-import io.kagami.mirror.operation.Operations;
+import io.kagami.mirror.operation.TestOperations;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.push.coordinator.core.HandoverState;
 import io.kagami.mirror.push.coordinator.core.HandoverState.Step;
@@ -44,8 +44,8 @@ class HandoverRunTest {
             null,
             null);
     private final List<PushedTopic> admitted = List.of(topic(1, Stage.CLOSED));
-    private final HandoverRun run =
-            new HandoverRun(peers, null, Operations.drain(fixture.loop, "t"), admitted, List.of(), null, topic -> true);
+    private final HandoverRun run = new HandoverRun(
+            peers, null, TestOperations.drain(fixture.loop, "t"), admitted, List.of(), null, topic -> true);
     private final HandoverState open = HandoverState.begin(admitted, Optional.empty(), 1_000, 0);
 
     private static PushedTopic topic(long pushId, Stage stage) {

@@ -9,7 +9,7 @@ import io.kagami.mirror.core.Flag;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.push.Push.Stage;
 import io.kagami.mirror.operation.Operation;
-import io.kagami.mirror.operation.Operations;
+import io.kagami.mirror.operation.TestOperations;
 import io.kagami.protocol.status.MirrorOperation.Kind;
 import io.kagami.protocol.status.Notice;
 import java.util.List;
@@ -100,7 +100,7 @@ class PushStagesTest {
 
     private Runnable claim(Kind kind, Flag... options) {
         return fixture.stages.claim(
-                List.of("t"), Operations.begin(fixture.node.loop, PushFixture.request(kind, options)));
+                List.of("t"), TestOperations.begin(fixture.node.loop, PushFixture.request(kind, options)));
     }
 
     @ParameterizedTest
@@ -135,13 +135,13 @@ class PushStagesTest {
     /** The stages that the command has stored, and its first cause. */
     private String resume(long ageMs, long storedAtIndex, Flag... options) {
         Operation operation =
-                Operations.resume(fixture.node.loop, PushFixture.request(Kind.PUSH, options), ageMs, storedAtIndex);
+                TestOperations.resume(fixture.node.loop, PushFixture.request(Kind.PUSH, options), ageMs, storedAtIndex);
         new PushCommand(fixture.peers, fixture.stages, operation, null).run();
         fixture.node.loop.run(3_000);
         assertThat(operation.hasEnded()).isTrue();
         return Stream.concat(
                         fixture.changes.stream().map(Stage::name),
-                        Operations.results(operation).getFirst().causes().stream()
+                        TestOperations.results(operation).getFirst().causes().stream()
                                 .map(Notice::code)
                                 .limit(1))
                 .collect(joining(" "));

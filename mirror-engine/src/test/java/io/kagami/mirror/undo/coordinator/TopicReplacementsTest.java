@@ -17,7 +17,7 @@ import io.kagami.mirror.core.role.TopicRole;
 import io.kagami.mirror.core.role.TopicRole.Refill;
 import io.kagami.mirror.core.role.TopicRole.Trigger;
 import io.kagami.mirror.loop.Stages;
-import io.kagami.mirror.operation.Operations;
+import io.kagami.mirror.operation.TestOperations;
 import io.kagami.mirror.peer.LeaderCalls;
 import io.kagami.mirror.ports.KeptRange;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -157,7 +157,7 @@ class TopicReplacementsTest {
             case COPYING_BACK ->
                 copyBack = new CopyBack(1, new CopyBack.Original(0, 0, 10, false, 0), null, List.of(0), 0, -1);
             case PUSH_STARTING ->
-                operations.add(Operations.stored(
+                operations.add(TestOperations.stored(
                         OperationRequest.resolved(
                                 "id", MirrorOperation.Kind.PUSH, List.of("t"), List.of(), Set.of(), 0),
                         0,

@@ -8,7 +8,7 @@ import io.kagami.mirror.MirrorFixture;
 import io.kagami.mirror.core.push.TargetConfigs;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.operation.Operation;
-import io.kagami.mirror.operation.Operations;
+import io.kagami.mirror.operation.TestOperations;
 import io.kagami.mirror.operation.TopicResults;
 import io.kagami.mirror.ports.BackupPoints;
 import io.kagami.mirror.ports.LocalCluster.Refused;
@@ -130,7 +130,7 @@ class UndoGuardsTest {
 
     @Test
     void noPhaseBeginsAfterTheCommandHasEnded() {
-        Operation operation = Operations.drain(fixture.loop, "t");
+        Operation operation = TestOperations.drain(fixture.loop, "t");
         UndoProgress progress = new UndoProgress(fixture.mirror, operation, List.of("t"));
         progress.begin(UndoProgress.Phase.STOP);
         operation.finish();

@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.Set;
 
 /** Creates operations for the tests of other packages. */
-public final class Operations {
-    private Operations() {}
+public final class TestOperations {
+    private TestOperations() {}
 
     public static Operation begin(MirrorExecutor clock, OperationRequest request) {
         return new Operation(clock, request, null);
