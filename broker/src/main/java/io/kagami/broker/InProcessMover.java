@@ -9,13 +9,21 @@ import ch.qos.logback.core.rolling.RollingFileAppender;
 import ch.qos.logback.core.rolling.SizeBasedTriggeringPolicy;
 import ch.qos.logback.core.util.FileSize;
 import io.kagami.broker.config.BrokerConfig;
+import io.kagami.broker.config.BrokerConfig.HostPort;
 import io.kagami.broker.config.BrokerConfigReader;
+import io.kagami.broker.config.ListenerReader;
+import io.kagami.broker.mirror.ports.CoordinatorRecords;
+import io.kagami.broker.monitoring.metrics.MoveMonitor;
+import io.kagami.broker.network.BindFailure;
 import io.kagami.log.disk.Disk;
 import io.kagami.mirror.move.EmbeddedNode;
 import io.kagami.mirror.move.Move;
 import io.kagami.protocol.MirrorMessages.Body;
+import io.kagami.protocol.Printable;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.move.Finding;
 import io.kagami.protocol.move.MoveRequest;
+import io.kagami.protocol.move.MoveRequest.Option;
 import io.kagami.protocol.move.MoveView;
 import io.kagami.protocol.move.Mover;
 import io.kagami.protocol.move.Outcome;
@@ -24,24 +32,30 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.slf4j.LoggerFactory;
 
 /** The service behind {@code kagami move}: the engine's {@link Move}, with this broker as its node. */
 public final class InProcessMover implements Mover {
+    private static final String METRICS_LISTENER = "http://127.0.0.1:9465";
     private static final long LOG_BYTES_MAX = 8 << 20;
 
-    private final Move move = new Move((configs, log, onFatal) -> {
-        if (LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {
-            logTo(log, context);
-        }
-        return startNode(configs, onFatal, UnaryOperator.identity());
-    });
+    private final Move move = new Move(
+            (configs, log, onFatal) -> {
+                if (LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {
+                    logTo(log, context);
+                }
+                return startNode(configs, onFatal, UnaryOperator.identity());
+            },
+            new CoordinatorRecords());
 
     @Override
     public Optional<Route> find(Path dir) {
@@ -50,7 +64,40 @@ public final class InProcessMover implements Mover {
 
     @Override
     public Outcome run(MoveRequest request, MoveView view) {
-        return move.run(request, view);
+        if (!request.has(Option.FOLLOW)) {
+            return move.run(request, view);
+        }
+        String listener = request.settings().metricsListener();
+        try (MoveMonitor monitor = new MoveMonitor(move::reading)) {
+            Optional<String> failure = listen(monitor, Objects.requireNonNullElse(listener, METRICS_LISTENER));
+            if (failure.isPresent() && listener != null) {
+                return Outcome.error(failure.get());
+            }
+            // Several moves can run on one machine.
+            failure.ifPresent(text -> view.warn(List.of(Finding.Code.ERROR.of(
+                    null, text + ". The move serves no metrics until it is started with a free port"))));
+            return move.run(request, view);
+        }
+    }
+
+    /** Returns why it cannot. */
+    private static Optional<String> listen(MoveMonitor monitor, String listener) {
+        Optional<HostPort> address = ListenerReader.http(listener);
+        if (address.isEmpty()) {
+            return Optional.of("--metrics-listener must be http://HOST:PORT, but is " + Printable.of(listener));
+        }
+        try {
+            monitor.start(address.get());
+            return Optional.empty();
+        } catch (IOException e) {
+            return Optional.of(
+                    "--metrics-listener cannot listen on " + listener + ": " + BindFailure.text(e.getCause()));
+        }
+    }
+
+    @Override
+    public Outcome join(MoveRequest request, MoveView view, BooleanSupplier cancelled) {
+        return move.join(request, view, cancelled);
     }
 
     @Override

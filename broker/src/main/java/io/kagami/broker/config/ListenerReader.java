@@ -347,11 +347,16 @@ public final class ListenerReader {
         if (value.isEmpty()) {
             return null;
         }
+        return http(value)
+                .orElseThrow(
+                        () -> fault.apply(BrokerKey.METRICS_LISTENER, "\"" + value + "\" is not http://host:port"));
+    }
+
+    /** Empty unless it is {@code http://host:port}. */
+    public static Optional<HostPort> http(String value) {
         return Optional.of(HTTP.matcher(value))
                 .filter(Matcher::matches)
                 .flatMap(match -> Addresses.address(match.group(1)))
-                .filter(address -> !address.host().isEmpty())
-                .orElseThrow(
-                        () -> fault.apply(BrokerKey.METRICS_LISTENER, "\"" + value + "\" is not http://host:port"));
+                .filter(address -> !address.host().isEmpty());
     }
 }

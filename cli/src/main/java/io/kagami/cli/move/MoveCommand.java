@@ -6,25 +6,37 @@ import io.kagami.cli.option.MarkerOption;
 import io.kagami.cli.option.TimeoutConverter;
 import io.kagami.cli.option.TopicFilter;
 import io.kagami.cli.option.TopicOptions;
+import io.kagami.cli.storage.StorageScrubCommand.RateConverter;
+import io.kagami.cli.view.ExitHint;
 import io.kagami.cli.view.Screen;
+import io.kagami.protocol.Causes;
 import io.kagami.protocol.client.blocking.Refused;
 import io.kagami.protocol.move.MoveRequest;
 import io.kagami.protocol.move.Mover;
 import io.kagami.protocol.move.Outcome;
 import io.kagami.protocol.move.Route;
 import io.kagami.protocol.move.Selection;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
+import org.slf4j.LoggerFactory;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
@@ -43,10 +55,15 @@ import picocli.CommandLine.Spec;
         },
         footer = {
             "  kagami move --from old:9092 --to new:9092 --topics all --dir ./move",
+            "  kagami move --dir ./move --status",
             "  kagami move --dir ./move --finish",
+            "  kagami move --dir ./move --finish --groups billing",
             "  kagami move --dir ./move --finish --topics orders,payments"
         })
 public final class MoveCommand implements Callable<Integer> {
+    private static final Set<String> STATUS_OPTIONS =
+            Set.of("--status", "--dir", "--json", "--from", "--to", "--from-config", "--to-config");
+
     @Option(
             names = "--dir",
             paramLabel = "DIR",
@@ -85,6 +102,33 @@ public final class MoveCommand implements Callable<Integer> {
 
     @Option(names = "--yes", description = "Accept the plan without a prompt. Required without a terminal.")
     private boolean yes;
+
+    @Option(
+            names = "--follow",
+            description = "Keep copying until the process is stopped, and run the other commands for DIR meanwhile.")
+    private boolean follow;
+
+    @Option(
+            names = "--metrics-listener",
+            paramLabel = "URL",
+            description = "Where --follow serves /metrics and /health (default: http://127.0.0.1:9465).")
+    private String metricsListener;
+
+    @Option(
+            names = "--rate",
+            paramLabel = "BYTES",
+            converter = RateConverter.class,
+            description = "Copy at most this much per second, such as 200M, or unlimited. DIR remembers it.")
+    private Long rate;
+
+    @Option(names = "--status", description = "Show where the topics and applications are, and the next step.")
+    private boolean status;
+
+    @Option(
+            names = "--groups",
+            paramLabel = "GROUPS",
+            description = "With --finish, move these groups, even if the topics that they read are still copied.")
+    private List<String> groups = new ArrayList<>();
 
     @Option(
             names = "--finish",
@@ -126,6 +170,45 @@ public final class MoveCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
+        checkOptions();
+        Mover mover = ServiceLoader.load(Mover.class)
+                .findFirst()
+                .orElseThrow(() -> new IllegalStateException("the broker's jar is missing"));
+        try {
+            Optional<Route> stored = Optional.ofNullable(dir).flatMap(mover::find);
+            checkDirectory(stored);
+            Optional<FollowerClient> follower =
+                    stored.filter(route -> !dryRun).flatMap(route -> FollowerClient.connect(dir));
+            if (follower.isPresent()) {
+                checkBesideFollower(stored.get());
+                ExitHint.set(() -> screen.printError("Interrupted. The same command continues the move."));
+                try {
+                    return follower.get().run(arguments(), screen);
+                } finally {
+                    ExitHint.clear();
+                }
+            }
+            return run(
+                    mover,
+                    request(
+                            client(
+                                    "source",
+                                    "--from",
+                                    from,
+                                    fromConfig,
+                                    stored.map(Route::source).orElse(null)),
+                            client(
+                                    "target",
+                                    "--to",
+                                    to,
+                                    toConfig,
+                                    stored.map(Route::target).orElse(null))));
+        } catch (Refused e) {
+            return MoveScreen.fail(screen, json, Outcome.error(e.getMessage()));
+        }
+    }
+
+    private void checkOptions() {
         require(dir != null || dryRun, "--dir is missing: specify a directory for the move");
         require(
                 !abandon || !(finish || startOver || acls),
@@ -140,37 +223,26 @@ public final class MoveCommand implements Callable<Integer> {
                 Stream.concat(topics.topics().stream(), topics.exclude().stream())
                         .toList(),
                 spec);
-        Mover mover = ServiceLoader.load(Mover.class)
-                .findFirst()
-                .orElseThrow(() -> new IllegalStateException("the broker's jar is missing"));
-        MoveRequest request;
-        try {
-            request = request(Optional.ofNullable(dir).flatMap(mover::find));
-        } catch (Refused e) {
-            return MoveScreen.fail(screen, json, Outcome.error(e.getMessage()));
-        }
-        MoveScreen view = new MoveScreen(screen, json, request);
-        Thread onSignal = new Thread(
-                () -> {
-                    view.abort(
-                            !dryRun && mover.find(dir).isPresent()
-                                    ? "Interrupted. The same command continues the move."
-                                    : "Interrupted. Nothing was changed.");
-                    mover.interrupt();
-                },
-                "end-move");
-        Runtime.getRuntime().addShutdownHook(onSignal);
-        try {
-            return view.end(mover.run(request, view));
-        } finally {
-            if (!view.isAborted()) {
-                Runtime.getRuntime().removeShutdownHook(onSignal);
-            }
-        }
+        require(groups.isEmpty() || finish, "--groups requires --finish");
+        require(groups.isEmpty() || !(dryRun || startOver), "--groups cannot be used with --dry-run or --start-over");
+        require(groups().stream().noneMatch(String::isEmpty), "--groups must not contain an empty name");
+        require(metricsListener == null || follow, "--metrics-listener requires --follow");
+        require(
+                !follow || !(finish || abandon || startOver || dryRun),
+                "--follow cannot be used with --finish, --abandon, --start-over or --dry-run; run those beside it");
+        require(
+                !status
+                        || STATUS_OPTIONS.containsAll(
+                                given().map(OptionSpec::longestName).toList()),
+                "--status changes nothing, and takes only --dir, --json and the clusters");
     }
 
-    private MoveRequest request(Optional<Route> stored) {
-        boolean continues = abandon || startOver || (finish && topics.topics().isEmpty());
+    private void checkDirectory(Optional<Route> stored) {
+        boolean continues = abandon
+                || startOver
+                || status
+                || !groups.isEmpty()
+                || (finish && topics.topics().isEmpty());
         require(
                 !continues || dir == null || stored.isPresent(),
                 dir
@@ -178,17 +250,113 @@ public final class MoveCommand implements Callable<Integer> {
         if (stored.isEmpty()) {
             topics.requireTopics();
         }
+    }
+
+    /** That process has its own addresses and credentials. */
+    private void checkBesideFollower(Route route) {
+        if (follow) {
+            throw new Refused("Another process already follows the move in " + dir + ".");
+        } else if (!isSame(from, fromConfig, route.source()) || !isSame(to, toConfig, route.target())) {
+            throw new Refused("A process follows the move in " + dir + ", from "
+                    + route.source().servers() + " to " + route.target().servers()
+                    + ". Leave out the addresses and the client files, or restart that process with them.");
+        }
+    }
+
+    private static boolean isSame(String servers, Path file, Route.Cluster stored) {
+        return (servers == null || servers.equals(stored.servers()))
+                && (file == null
+                        || (stored.file() != null
+                                && file.toAbsolutePath()
+                                        .normalize()
+                                        .equals(stored.file().normalize())));
+    }
+
+    private Stream<OptionSpec> given() {
+        return spec.commandLine().getParseResult().matchedOptionsSet().stream();
+    }
+
+    private List<String> arguments() {
+        return given().flatMap(option -> option.arity().max() == 0
+                        ? Stream.of(option.longestName())
+                        : option.originalStringValues().stream().map(value -> option.longestName() + "=" + value))
+                .toList();
+    }
+
+    /** A name with a comma has it escaped. */
+    private List<String> groups() {
+        return groups.stream()
+                .flatMap(list -> Stream.of(list.split("(?<!\\\\),", -1)))
+                .map(name -> name.replace("\\,", ","))
+                .distinct()
+                .toList();
+    }
+
+    private int run(Mover mover, MoveRequest request) {
+        FollowerServer server = new FollowerServer(
+                Objects.requireNonNullElse(dir, Path.of("")),
+                (arguments, remote, cancelled) -> join(mover, request, arguments, remote, cancelled));
+        MoveScreen view = new MoveScreen(screen, json, request, server::listen);
+        Thread onSignal = new Thread(
+                () -> {
+                    view.abort(
+                            !request.changesNothing() && mover.find(dir).isPresent()
+                                    ? "Interrupted. The same command continues the move."
+                                    : "Interrupted. Nothing was changed.");
+                    mover.interrupt();
+                },
+                "end-move");
+        Runtime.getRuntime().addShutdownHook(onSignal);
+        try (server) {
+            return view.end(mover.run(request, view));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } finally {
+            if (!view.isAborted()) {
+                Runtime.getRuntime().removeShutdownHook(onSignal);
+            }
+        }
+    }
+
+    /** Runs the command of another process, which has checked its options. */
+    private static int join(
+            Mover mover, MoveRequest following, List<String> arguments, Screen remote, BooleanSupplier cancelled) {
+        MoveCommand command = new MoveCommand(remote);
+        try {
+            new CommandLine(command).setExpandAtFiles(false).parseArgs(arguments.toArray(String[]::new));
+            MoveRequest request = command.request(following.source(), following.target());
+            MoveScreen view = MoveScreen.joined(remote, command.json, request);
+            return view.end(mover.join(request, view, cancelled));
+        } catch (ParameterException e) {
+            return MoveScreen.fail(
+                    remote,
+                    command.json,
+                    Outcome.error("The process that follows the move has another release, and refuses the command: "
+                            + e.getMessage()));
+        } catch (RuntimeException e) {
+            LoggerFactory.getLogger(MoveCommand.class).error("A command has failed", e);
+            return MoveScreen.fail(
+                    remote,
+                    command.json,
+                    Outcome.error(
+                            "The command has failed: " + Causes.of(e) + ". See move.log in " + command.dir + "."));
+        }
+    }
+
+    private MoveRequest request(MoveRequest.Client source, MoveRequest.Client target) {
         Set<MoveRequest.Option> options = EnumSet.noneOf(MoveRequest.Option.class);
-        Map.of(
-                        MoveRequest.Option.ACLS, acls,
-                        MoveRequest.Option.NO_ACLS, noAcls,
-                        MoveRequest.Option.ACCEPT_MARKERS, markers.isAccepted(),
-                        MoveRequest.Option.DRY_RUN, dryRun,
-                        MoveRequest.Option.YES, yes,
-                        MoveRequest.Option.FINISH, finish,
-                        MoveRequest.Option.ABANDON, abandon,
-                        MoveRequest.Option.START_OVER, startOver,
-                        MoveRequest.Option.FORCE, force)
+        Map.ofEntries(
+                        Map.entry(MoveRequest.Option.ACLS, acls),
+                        Map.entry(MoveRequest.Option.NO_ACLS, noAcls),
+                        Map.entry(MoveRequest.Option.ACCEPT_MARKERS, markers.isAccepted()),
+                        Map.entry(MoveRequest.Option.DRY_RUN, dryRun),
+                        Map.entry(MoveRequest.Option.YES, yes),
+                        Map.entry(MoveRequest.Option.FOLLOW, follow),
+                        Map.entry(MoveRequest.Option.STATUS, status),
+                        Map.entry(MoveRequest.Option.FINISH, finish),
+                        Map.entry(MoveRequest.Option.ABANDON, abandon),
+                        Map.entry(MoveRequest.Option.START_OVER, startOver),
+                        Map.entry(MoveRequest.Option.FORCE, force))
                 .forEach((option, given) -> {
                     if (given) {
                         options.add(option);
@@ -196,16 +364,12 @@ public final class MoveCommand implements Callable<Integer> {
                 });
         return new MoveRequest(
                 dir,
-                client(
-                        "source",
-                        "--from",
-                        from,
-                        fromConfig,
-                        stored.map(Route::source).orElse(null)),
-                client("target", "--to", to, toConfig, stored.map(Route::target).orElse(null)),
+                source,
+                target,
                 new Selection(topics.topics(), topics.exclude()),
+                groups(),
                 options,
-                timeout.toMillis());
+                new MoveRequest.Settings(timeout.toMillis(), rate, metricsListener));
     }
 
     /** A stored client file is used only with its own servers, so that its credentials reach no other cluster. */

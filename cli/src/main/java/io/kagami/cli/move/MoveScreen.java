@@ -17,6 +17,7 @@ import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.move.Backlog;
 import io.kagami.protocol.move.Finding;
 import io.kagami.protocol.move.MoveRequest;
+import io.kagami.protocol.move.MoveStatus;
 import io.kagami.protocol.move.MoveView;
 import io.kagami.protocol.move.MoveView.Event;
 import io.kagami.protocol.move.MoveView.Question;
@@ -59,12 +60,16 @@ final class MoveScreen implements MoveView {
     private final String from;
     private final String to;
     private final LivePanel panel;
+    private final Runnable onFollowing;
     private String lastStatus = "";
     private long lastLineMs;
     private boolean aborted;
+    private boolean followed;
     private volatile boolean misspelled;
 
-    MoveScreen(Screen screen, boolean json, MoveRequest request) {
+    /** @param onFollowing runs when further commands can join the move */
+    MoveScreen(Screen screen, boolean json, MoveRequest request, Runnable onFollowing) {
+        this.onFollowing = onFollowing;
         this.result = screen;
         this.screen = json ? Screen.plain(screen.err(), screen.err()) : screen;
         this.json = json;
@@ -72,6 +77,13 @@ final class MoveScreen implements MoveView {
         this.from = request.source().servers();
         this.to = request.target().servers();
         this.panel = new LivePanel(this.screen);
+    }
+
+    /** For a command that runs beside the one with {@code --follow}. */
+    static MoveScreen joined(Screen screen, boolean json, MoveRequest request) {
+        MoveScreen view = new MoveScreen(screen, json, request, () -> {});
+        view.followed = true;
+        return view;
     }
 
     /** A pipe gets no prompt that waits for hours. */
@@ -139,7 +151,7 @@ final class MoveScreen implements MoveView {
                 .fact(
                         "Time",
                         "about " + Times.duration(Math.max(1_000, plan.durationMs())) + " at "
-                                + PlanSummary.BYTES_PER_SECOND / 1_000_000 + " MB/s"
+                                + Numbers.rate((double) plan.bytesPerSecond()).replace(".0 ", " ")
                                 + (plan.roundTripMs() < FAR_MS
                                         ? ""
                                         : " and " + plan.roundTripMs() + " ms to the target")
@@ -246,6 +258,11 @@ final class MoveScreen implements MoveView {
     }
 
     @Override
+    public void following(MoveStatus status) {
+        status("Following the source. The move has " + StatusLines.counts(status) + ".");
+    }
+
+    @Override
     public void awaiting(Users users) {
         List<String> lines = new ArrayList<>(List.of(
                 users.isEmpty()
@@ -312,6 +329,11 @@ final class MoveScreen implements MoveView {
                 say("The source has received further records for " + names
                         + ", which are copied now. Do not start the applications on the target yet.");
             case ABANDONING -> status("Restoring the target's configs");
+            case FOLLOWING -> {
+                onFollowing.run();
+                say("This process keeps copying, and runs the other commands for this directory, such as: "
+                        + command("--status"));
+            }
         }
     }
 
@@ -343,7 +365,7 @@ final class MoveScreen implements MoveView {
         lastLineMs = Platform.nanoTime() / 1_000_000;
     }
 
-    private void say(String text) {
+    void say(String text) {
         print(screen.fit(text));
     }
 
@@ -362,9 +384,10 @@ final class MoveScreen implements MoveView {
         String named = Numbers.of(topics.size(), "topic");
         switch (outcome.state()) {
             case PLANNED -> print(List.of("", "This was a dry run; nothing was changed."));
+            case STATUS -> status(outcome);
             case REFUSED -> printFailure("The move is refused, and nothing was written to the target.", outcome);
             case FAILED -> {
-                if (outcome.receipts().isEmpty()) {
+                if (outcome.receipts().isEmpty() && outcome.groups().isEmpty()) {
                     printFailure("The move has not finished. Do not start the applications on the target.", outcome);
                 } else {
                     receipt(outcome);
@@ -394,11 +417,51 @@ final class MoveScreen implements MoveView {
         return switch (outcome.state()) {
             case PLANNED, FINISHED, ABANDONED -> ExitCode.DONE;
             case CAUGHT_UP -> AWAITS_FINISH;
+            case STATUS -> outcome.errors().isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
             case REFUSED, FAILED -> ExitCode.FAILED;
         };
     }
 
+    private void status(Outcome outcome) {
+        MoveStatus status = outcome.status();
+        if (json) {
+            return;
+        }
+        print(new StatusLines(screen, status, Platform.current().wallClock().millis())
+                .lines("from " + from + " to " + to));
+        if (!outcome.errors().isEmpty()) {
+            printFailure("These problems need your attention:", outcome);
+        } else if (!status.next().isEmpty()) {
+            print(List.of(
+                    "",
+                    (status.followed() ? "Next, stop that application and run: " : "Next: ")
+                            + command(status.next().toArray(String[]::new))));
+        }
+    }
+
     private void receipt(Outcome outcome) {
+        if (!outcome.groups().isEmpty()) {
+            print(List.of(""));
+            print(new Answer(screen)
+                    .verdict("Moved " + Numbers.of(outcome.groups().size(), "group") + ": "
+                            + Printable.list(outcome.groups(), Printable::of, ROWS_MAX) + ". Start the consumers on "
+                            + to + ".")
+                    .fact(
+                            "Copy",
+                            outcome.unfinished().isEmpty()
+                                    ? "has finished"
+                                    : followed
+                                            ? "must keep running until their topics have finished"
+                                            : "is not running, so they get no new records until you run: "
+                                                    + command("--follow"))
+                    .lines(0));
+        }
+        if (!outcome.receipts().isEmpty()) {
+            topicsReceipt(outcome);
+        }
+    }
+
+    private void topicsReceipt(Outcome outcome) {
         List<Receipt> receipts = outcome.receipts();
         Table table = new Table("TOPIC", "PARTITIONS", "END-OFFSETS", "GROUPS");
         receipts.stream()
@@ -449,7 +512,7 @@ final class MoveScreen implements MoveView {
             print(List.of(""));
             print(warnings);
         }
-        if (!outcome.unfinished().isEmpty()) {
+        if (!outcome.unfinished().isEmpty() && !followed) {
             print(List.of("", "To keep copying the others: " + command()));
         }
     }
@@ -473,7 +536,8 @@ final class MoveScreen implements MoveView {
         Map<Finding, List<String>> topics = new LinkedHashMap<>();
         for (Finding finding : findings) {
             List<String> names = topics.computeIfAbsent(
-                    new Finding(finding.code(), null, finding.text(), finding.fix()), same -> new ArrayList<>());
+                    new Finding(finding.code(), null, finding.group(), finding.text(), finding.fix()),
+                    same -> new ArrayList<>());
             if (finding.topic() != null && !names.contains(finding.topic())) {
                 names.add(finding.topic());
             }
@@ -492,6 +556,9 @@ final class MoveScreen implements MoveView {
                             + command("--start-over", "--topics", words));
                 case ABANDON -> lines.add("  To leave it out: " + command("--abandon", "--topics", words));
                 case FORCE -> lines.add("  To do so, repeat the command with --finish --force.");
+                case FINISH_GROUP ->
+                    lines.add("  To move the group: "
+                            + command("--finish", "--groups", CommandText.group(finding.group())));
                 case NONE -> {}
             }
         });

@@ -83,7 +83,7 @@ public final class StorageScrubCommand implements Callable<Integer> {
     private final Screen screen;
     private final Clusters clusters;
 
-    static final class RateConverter implements ITypeConverter<Long> {
+    public static final class RateConverter implements ITypeConverter<Long> {
         @Override
         public Long convert(String text) {
             long bytesPerSecond =

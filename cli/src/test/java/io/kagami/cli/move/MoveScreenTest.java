@@ -48,8 +48,9 @@ class MoveScreenTest {
             MoveRequest.Client.of(ROUTE.source().servers(), null, Map.of()),
             MoveRequest.Client.of(ROUTE.target().servers(), null, Map.of()),
             Selection.NONE,
+            List.of(),
             Set.of(),
-            0);
+            new MoveRequest.Settings(0, null, null));
 
     private final StringWriter out = new StringWriter();
     private final StringWriter err = new StringWriter();
@@ -57,7 +58,7 @@ class MoveScreenTest {
     private MoveScreen screen(boolean live, boolean json) {
         out.getBuffer().setLength(0);
         return new MoveScreen(
-                new Screen(new PrintWriter(out), new PrintWriter(err), live, 80, true, false), json, REQUEST);
+                new Screen(new PrintWriter(out), new PrintWriter(err), live, 80, true, false), json, REQUEST, () -> {});
     }
 
     private static PlanSummary plan() {
@@ -70,6 +71,7 @@ class MoveScreenTest {
                 List.of(),
                 500_000,
                 0,
+                PlanSummary.BYTES_PER_SECOND,
                 List.of());
     }
 
@@ -106,6 +108,8 @@ class MoveScreenTest {
                 List.of(),
                 null,
                 receipts,
+                List.of(),
+                null,
                 Users.NONE,
                 List.of(errors),
                 List.of());

@@ -27,6 +27,7 @@ import org.apache.kafka.common.protocol.Errors;
  * @param discovery what is started without being named, by {@code topics.include} or {@code topics.started}; null if neither has a pattern
  * @param priority {@code priority.topics}
  * @param offload {@code topics.offload}
+ * @param readOnTarget {@code push.read.topics}
  * @param startPosition {@code topics.start.position}
  * @param haltOnRetentionGap {@code retention.gap.policy} is {@code halt}
  * @param quarantine {@code bad.batch.policy} is {@code quarantine}
@@ -57,6 +58,7 @@ public record MirrorConfig(
         TopicSelector exclude,
         TopicSelector priority,
         TopicSelector offload,
+        TopicSelector readOnTarget,
         StartPosition startPosition,
         boolean haltOnRetentionGap,
         boolean quarantine,

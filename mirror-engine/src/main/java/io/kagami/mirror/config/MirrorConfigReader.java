@@ -71,6 +71,7 @@ public final class MirrorConfigReader {
                 topics(List.of(), excludes),
                 topics(patterns(MirrorKey.PRIORITY_TOPICS), List.of()),
                 topics(patterns(MirrorKey.TOPICS_OFFLOAD), List.of()),
+                TopicSelector.of(patterns(MirrorKey.PUSH_READ_TOPICS), List.of()),
                 startPosition(),
                 either(MirrorKey.RETENTION_GAP, "continue", "halt"),
                 either(MirrorKey.BAD_BATCH, "halt", "quarantine"),

@@ -113,6 +113,12 @@ public enum MirrorKey {
             "",
             ConfigDef.Type.LIST,
             "Regular expressions for topics that catch up first. While one of them lags, other topics are not fetched."),
+    PUSH_READ_TOPICS(
+            "push.read.topics",
+            "",
+            ConfigDef.Type.LIST,
+            "Regular expressions for topics that consumers read on the target during their push. "
+                    + "From then on, their unused offsets become markers, which is slower, instead of records that a consumer would get."),
     TOPICS_OFFLOAD(
             "topics.offload",
             "",

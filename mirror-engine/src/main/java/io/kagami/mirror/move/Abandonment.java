@@ -23,9 +23,14 @@ record Abandonment(MoveContext move) {
         if (names.isEmpty()) {
             throw new Refused("No unfinished topic of the move is selected. Nothing was changed.");
         }
+        boolean force = move.request().has(Option.FORCE);
+        TargetCopies copies = new TargetCopies(move);
+        List<Finding> readers = force ? List.of() : copies.readers(names);
+        if (!readers.isEmpty()) {
+            return End.refused(names, readers);
+        }
         move.confirm(Question.ABANDON, names);
         move.view().tell(Event.ABANDONING, names);
-        boolean force = move.request().has(Option.FORCE);
         Relay relay = move.relay();
         Map<String, Relay.Topic> topics = relay.topics();
         // A finish that was not confirmed has restored the configs already.
@@ -34,7 +39,6 @@ record Abandonment(MoveContext move) {
                         && topics.get(name).isPushed()
                         && !topics.get(name).isHandedOver())
                 .toList();
-        TargetCopies copies = new TargetCopies(move);
         List<String> own = force ? List.of() : copies.own(pushed);
         List<String> taken = force ? List.of() : TargetCopies.writtenByOthers(pushed, relay.topics());
         List<String> others =

@@ -26,7 +26,7 @@ record Acceptance(MoveContext move, SourceReader source) {
     Optional<Finding> identify() {
         MoveRequest request = move.request();
         Route stored = move.stored().route();
-        if (stored == null) {
+        if (stored == null && !request.has(Option.STATUS)) {
             // Nothing can reach a target before the plan is accepted.
             move.node().start();
         }
@@ -120,8 +120,8 @@ record Acceptance(MoveContext move, SourceReader source) {
         GroupReader.Listing groups = source.observe(added);
         Plan plan = move.planner().plan(added, groups, aclTopics, aclMode, true);
         plan.refusals()
-                .addAll(move.splitApplications(
-                        names, groups, selection.excluded().or(stored.topics()::containsKey)));
+                .addAll(move.applications(groups)
+                        .split(names, move.staying(selection.excluded().or(stored.topics()::containsKey))));
         move.show(plan);
         move.warn(stored.topicsIn(Stage.COPYING).stream()
                 .filter(selected.negate())
@@ -135,7 +135,7 @@ record Acceptance(MoveContext move, SourceReader source) {
         }
         if (!request.has(Option.YES)
                 && !(plan.admitted().isEmpty() && plan.acls().isEmpty())) {
-            move.view().confirm(Question.COPY, plan.admitted());
+            move.confirm(Question.COPY, plan.admitted());
             // Another move may have begun while the prompt waited.
             List<Finding> used = move.planner().used(move.target().existing(plan.admitted()));
             if (!used.isEmpty()) {

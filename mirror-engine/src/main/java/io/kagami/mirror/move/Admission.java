@@ -95,7 +95,7 @@ final class Admission {
         plan.creations().stream()
                 .filter(topic -> names.contains(topic.name()))
                 .forEach(topic -> Pauses.until(CREATE_MS, () -> move.target().brokersWith(topic.name()) >= brokers));
-        MirrorResponse response = move.relay().push(names);
+        MirrorResponse response = move.relay().push(names, move.request().has(Option.ACCEPT_MARKERS));
         failures.addAll(Findings.failures(response, names));
         refuse(plan.admitted(), failures);
         failures.forEach(failure -> names.remove(failure.topic()));

@@ -26,6 +26,7 @@ final class BufferNode implements AutoCloseable {
 
     private final EmbeddedNode nodes;
     private final MoveDirectory directory;
+    private final StoredMove stored;
     private final MoveRequest request;
     private final Side source;
     private final Side target;
@@ -38,9 +39,16 @@ final class BufferNode implements AutoCloseable {
     private boolean closed;
 
     BufferNode(
-            EmbeddedNode nodes, MoveDirectory directory, MoveRequest request, Side source, Side target, MoveView view) {
+            EmbeddedNode nodes,
+            MoveDirectory directory,
+            StoredMove stored,
+            MoveRequest request,
+            Side source,
+            Side target,
+            MoveView view) {
         this.nodes = nodes;
         this.directory = directory;
+        this.stored = stored;
         this.request = request;
         this.source = source;
         this.target = target;
@@ -120,14 +128,14 @@ final class BufferNode implements AutoCloseable {
         if (relay == null) {
             Relay opened;
             try {
-                opened = new Relay(start().join(), request.has(Option.ACCEPT_MARKERS));
+                opened = new Relay(start().join());
             } catch (CompletionException e) {
                 throw new Refused(
                         "The buffer in " + directory.node() + " cannot be opened: "
                                 + Causes.of(e).getMessage(),
                         e);
             }
-            opened.define(source, target);
+            opened.define(source, target, stored, stored.bytesPerSecond(request));
             relay = opened;
         }
         return relay;

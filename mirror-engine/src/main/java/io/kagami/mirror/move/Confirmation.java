@@ -13,10 +13,10 @@ import io.kagami.protocol.move.Finding.Fix;
 import io.kagami.protocol.move.MoveRequest.Option;
 import io.kagami.protocol.move.Outcome.State;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.ToLongBiFunction;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
@@ -27,38 +27,43 @@ record Confirmation(MoveContext move, SourceReader source) {
      * Empty if the source has got another topic meanwhile, which must move too. The source must have been read since the handover.
      *
      * @param handedOver the open topics, which are all handed over
+     * @param groups those that move by themselves, and have their offsets on the target
      * @param fresh whether this command has handed any over. Only a later one accepts other group offsets, so that the operator has seen them.
      */
-    Optional<End> conclude(List<String> handedOver, boolean fresh) {
+    Optional<End> conclude(List<String> handedOver, Set<String> groups, boolean fresh) {
         boolean forces = move.request().has(Option.FORCE) && !fresh;
-        List<Finding> failures = new ArrayList<>(confirm(handedOver, move.finishedInScope(), forces));
+        List<String> earlier = move.finishedInScope();
+        move.adoptReceipts(source.watch().dependentGroups());
+        List<Finding> failures = new ArrayList<>(confirm(handedOver, groups, earlier, forces));
         if (failures.isEmpty()
                 && source.topics().stream()
                         .anyMatch(name ->
                                 move.isInScope(name) && !move.stored().topics().containsKey(name))) {
             return Optional.empty();
         }
-        List<String> finished = move.finishedInScope();
+        Leftovers leftovers = new Leftovers(move, source);
+        failures.addAll(leftovers.lateCommits(earlier, Set.copyOf(earlier)::contains));
+        List<Finding> absent = new ArrayList<>(leftovers.lostOnTarget(earlier));
+        List<String> finished = Findings.without(move.finishedInScope(), absent);
         List<String> abandoned = move.stored().topicsIn(Stage.ABANDONED).stream()
                 .filter(move::isInScope)
                 .toList();
-        // An abandoned topic fails only a command that names it, or that has no other.
         Map<String, ClusterMetadata.Topic> onSource = abandoned.isEmpty()
                 ? Map.of()
                 : move.source().existing(abandoned).topics();
-        abandoned.stream()
-                .map(name -> StartOver.ofAbandoned(
-                        name,
-                        move.stored().topics().get(name).written(),
-                        Optional.ofNullable(onSource.get(name)).map(ClusterMetadata.Topic::topicId)))
-                .forEach(finding -> {
-                    if (finished.isEmpty() || move.request().selection().names().contains(finding.topic())) {
-                        failures.add(finding);
-                    } else {
-                        move.warn(List.of(finding));
-                    }
-                });
-        if (failures.isEmpty() && finished.isEmpty()) {
+        abandoned.forEach(name -> absent.add(StartOver.ofAbandoned(
+                name,
+                move.stored().topics().get(name).written(),
+                Optional.ofNullable(onSource.get(name)).map(ClusterMetadata.Topic::topicId))));
+        // A topic that the target lacks fails only a command that names it, or that has no other.
+        for (Finding finding : absent) {
+            if (finished.isEmpty() || move.request().selection().names().contains(finding.topic())) {
+                failures.add(finding);
+            } else {
+                move.warn(List.of(finding));
+            }
+        }
+        if (failures.isEmpty() && finished.isEmpty() && !move.request().movesOnlyGroups()) {
             failures.add(Code.NO_TOPIC.of(null, "no topic of the move matches --topics"));
         }
         return Optional.of(failures.isEmpty() ? End.of(State.FINISHED, finished) : End.failed(failures));
@@ -70,7 +75,7 @@ record Confirmation(MoveContext move, SourceReader source) {
      * @param earlier finished topics, of which only the source's end offsets are checked again
      * @param forces whether other group offsets are accepted
      */
-    private List<Finding> confirm(List<String> handedOver, List<String> earlier, boolean forces) {
+    private List<Finding> confirm(List<String> handedOver, Set<String> groups, List<String> earlier, boolean forces) {
         Map<String, Receipt> receipts = move.relay().receipts();
         List<Finding> failures = new ArrayList<>();
         for (String topic : Stream.concat(handedOver.stream(), earlier.stream()).toList()) {
@@ -79,29 +84,27 @@ record Confirmation(MoveContext move, SourceReader source) {
                     || (ends.isEmpty() && source.topics().contains(topic))) {
                 throw new Refused("The end offsets of " + topic + " are not confirmed yet.");
             }
-            checkLateOffsets(receipts.get(topic), excess(receipts.get(topic), ends))
-                    .ifPresent(failures::add);
+            checkLateOffsets(receipts.get(topic)).ifPresent(failures::add);
         }
         if (!handedOver.isEmpty()) {
             failures.addAll(compareGroups(handedOver, forces));
         }
-        if (!handedOver.isEmpty()
-                && failures.stream()
-                        .allMatch(failure -> failure.topic() != null && earlier.contains(failure.topic()))) {
-            move.finish(handedOver);
+        if (failures.stream().allMatch(failure -> failure.topic() != null && earlier.contains(failure.topic()))) {
+            move.finish(
+                    handedOver.stream().map(receipts::get).toList(),
+                    groups,
+                    source.watch().dependentGroups());
         }
         move.stopFetching(Stream.concat(handedOver.stream(), earlier.stream()).toList());
         return failures;
     }
 
     /** {@code --force} accepts only as many as an earlier command has reported. */
-    private Optional<Finding> checkLateOffsets(Receipt receipt, long late) {
+    private Optional<Finding> checkLateOffsets(Receipt receipt) {
         String name = receipt.topic();
+        long late = new Leftovers(move, source).lateOffsets(name, receipt.endOffsets());
         StoredMove.Topic topic = move.stored().topics().get(name);
-        Finding lack = Code.SOURCE_CHANGED.of(
-                name,
-                "the source has received records since the topic was handed to the target, which lacks them (offsets: "
-                        + late + ")");
+        Finding lack = Leftovers.lack(name, late);
         if (late == 0) {
             return Optional.empty();
         } else if (late <= topic.lateOffsets()
@@ -113,8 +116,8 @@ record Confirmation(MoveContext move, SourceReader source) {
         return Optional.of(explained(
                 lack,
                 receipt,
-                source.watch().groups(),
-                GroupReader.read(move.target().wire(), group -> true)));
+                source.watch().dependentGroups(),
+                GroupReader.read(move.target().wire(), group -> !move.stored().movesByItself(group))));
     }
 
     /** Adds the remedy, and the groups that have used the topic on either cluster since its receipt. */
@@ -135,20 +138,9 @@ record Confirmation(MoveContext move, SourceReader source) {
                         + " have members, or other offsets than at the finish";
     }
 
-    /** The offsets of the receipt's topic that lie beyond it. */
-    static long excess(Receipt receipt, Map<TopicPartition, Long> ends) {
-        Map<Integer, Long> confirmed = new HashMap<>();
-        receipt.partitions().forEach(partition -> confirmed.put(partition.partition(), partition.endOffset()));
-        return ends.entrySet().stream()
-                .filter(end -> end.getKey().topic().equals(receipt.topic()))
-                .mapToLong(end -> Math.max(
-                        0, end.getValue() - confirmed.getOrDefault(end.getKey().partition(), 0L)))
-                .sum();
-    }
-
     private List<Finding> compareGroups(List<String> topics, boolean forces) {
         Map<String, Map<TopicPartition, Long>> expected =
-                source.watch().groups().offsets(topics);
+                source.watch().dependentGroups().offsets(topics);
         if (expected.isEmpty()) {
             return List.of();
         }

@@ -5,6 +5,7 @@ import io.kagami.mirror.move.core.MoveState.Copied;
 import io.kagami.protocol.client.blocking.Refused;
 import io.kagami.protocol.move.Backlog;
 import io.kagami.protocol.move.Finding;
+import io.kagami.protocol.move.MoveRequest.Option;
 import io.kagami.protocol.move.MoveView.Event;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
@@ -38,6 +39,11 @@ final class Copy {
     /** Why topics could not start over. */
     private final List<Finding> lasting = new ArrayList<>();
 
+    /** Those of the last round. */
+    private List<Finding> failures = List.of();
+
+    private boolean caughtUp;
+
     Copy(MoveContext move, SourceReader source, LateRecords late) {
         this.move = move;
         this.stored = move.stored();
@@ -50,6 +56,10 @@ final class Copy {
         move.plan().ifPresentOrElse(this::begin, this::readBeforeTheNode);
         lasting.addAll(new StartOver(move).complete());
         move.createAcls(List.of());
+        if (move.request().has(Option.FOLLOW)) {
+            move.process().follow();
+            move.view().tell(Event.FOLLOWING, List.of());
+        }
     }
 
     private void begin(Plan plan) {
@@ -71,9 +81,10 @@ final class Copy {
      *
      * @param eagerly whether a finish waits for the source's silence
      */
-    Optional<Copied> read(boolean eagerly) {
+    Optional<Copied> read(boolean eagerly, GroupSwitch groups) {
         Predicate<String> selected = stored.selection().filter();
         source.refresh(selected.or(stored.topics()::containsKey), eagerly);
+        move.relay().configure(stored);
         Set<String> open = new TreeSet<>(stored.topicsIn(Stage.COPYING));
         source.topics().stream()
                 .filter(name -> selected.test(name) && !stored.topics().containsKey(name))
@@ -82,33 +93,60 @@ final class Copy {
         Backlog backlog =
                 progress.update(topics, source.watch().stableEnds(open), this::bytesPerOffset, Pauses.nowMs());
         retryOnce(topics);
-        List<Finding> failures = failures(topics);
+        failures = failures(topics);
         if (late.giveUp(failures)) {
             return Optional.empty();
         }
         Set<String> failed = failures.stream().map(Finding::topic).collect(Collectors.toSet());
-        move.report(failures);
-        prefer(open, failed);
+        boolean follows = move.request().has(Option.FOLLOW);
+        if (follows || !move.process().isFollowed()) {
+            prefer(open, failed);
+        }
+        // Another team's topic is no concern of a command that runs beside the one that follows.
+        Predicate<String> needed = groups.neededTopics()::contains;
+        Predicate<String> concerns = needed.or(move::isInScope);
+        if (!follows) {
+            move.report(failures.stream()
+                    .filter(failure -> !move.process().isFollowed() || concerns.test(failure.topic()))
+                    .toList());
+        }
 
         List<String> wanted = open.stream().filter(move::isInScope).toList();
-        List<String> active = wanted.stream()
-                .filter(name -> !failed.contains(name) && !topics.get(name).isHandedOver())
+        List<String> awaited = open.stream()
+                .filter(name -> concerns.test(name)
+                        && !failed.contains(name)
+                        && !topics.get(name).isHandedOver())
                 .toList();
-        boolean caughtUp = active.stream().allMatch(progress::hasCaughtUp);
-        List<Finding> delays = delays(topics, active);
+        List<String> active = awaited.stream().filter(move::isInScope).toList();
+        caughtUp = awaited.stream().allMatch(progress::hasCaughtUp);
+        List<Finding> delays = delays(topics, awaited);
         if (!caughtUp) {
             move.view().copying(open.size(), backlog, delays.stream().limit(3).toList());
         }
         return Optional.of(new Copied(
                 wanted,
                 active,
+                !groups.groups(wanted).isEmpty(),
                 caughtUp,
                 failures.stream()
-                        .filter(failure -> move.isInScope(failure.topic()))
+                        .filter(failure -> concerns.test(failure.topic()))
                         .toList(),
                 delays,
                 progress.advancedAtMs(),
                 backlog.remainingMs()));
+    }
+
+    List<Finding> failures() {
+        return failures;
+    }
+
+    boolean hasCaughtUp() {
+        return caughtUp;
+    }
+
+    /** See {@link Progress#lagMs}. */
+    long lagMs(String topic) {
+        return progress.lagMs(topic, Pauses.nowMs());
     }
 
     /** Returns the state of each open topic. */
@@ -151,6 +189,7 @@ final class Copy {
     }
 
     private List<Finding> failures(Map<String, Relay.Topic> topics) {
+        lasting.removeIf(failure -> stored.topics().get(failure.topic()).stage() != Stage.STARTING_OVER);
         List<Finding> failures = new ArrayList<>(lasting);
         topics.forEach((name, topic) -> {
             failures.addAll(admission.refusal(name));

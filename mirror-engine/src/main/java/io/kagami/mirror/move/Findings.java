@@ -2,9 +2,11 @@ package io.kagami.mirror.move;
 
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.Printable;
 import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.move.Finding;
+import io.kagami.protocol.move.Finding.Code;
 import io.kagami.protocol.move.Finding.Fix;
 import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.status.Notice;
@@ -35,6 +37,7 @@ final class Findings {
             StatusCode.ALREADY_PUSHED,
             StatusCode.HANDED_OVER,
             StatusCode.HANDOVER_CONFIGS,
+            StatusCode.HANDOVER_SKIPS_GROUPS,
             StatusCode.HANDOVER_OLDER_RECORDS);
 
     /** The target has, or may have, records that the move has not written. */
@@ -94,6 +97,24 @@ final class Findings {
             return Fix.ABANDON;
         }
         return notice.is(StatusCode.HANDOVER_TRIAL_COMMITS) ? Fix.FORCE : Fix.NONE;
+    }
+
+    /** @param what continues "the group" and its name */
+    static Finding onBoth(String topic, String group, String what) {
+        return new Finding(
+                Code.GROUP_ON_BOTH.name(),
+                topic,
+                group,
+                "the group " + Printable.of(group) + " " + what,
+                Fix.FINISH_GROUP);
+    }
+
+    static Finding stillOnSource(String topic, String group) {
+        return onBoth(
+                topic,
+                group,
+                "has used the source since it has moved, so it may process records twice. Stop its consumers there. Moving it again gives the"
+                        + " target the source's offsets. If it has also run on the target, that needs --force, and keeps the target's");
     }
 
     static boolean isOfTarget(Notice failure) {

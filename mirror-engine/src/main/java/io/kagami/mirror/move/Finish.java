@@ -3,9 +3,11 @@ package io.kagami.mirror.move;
 import io.kagami.mirror.move.StoredMove.Stage;
 import io.kagami.mirror.move.core.MoveState;
 import io.kagami.mirror.move.core.MoveState.Reply;
+import io.kagami.mirror.ports.InternalRecords;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.move.Finding;
+import io.kagami.protocol.move.Finding.Code;
 import io.kagami.protocol.move.Finding.Fix;
 import io.kagami.protocol.move.MoveRequest.Option;
 import io.kagami.protocol.move.MoveView.Event;
@@ -13,9 +15,12 @@ import io.kagami.protocol.move.Users;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.use.StreamsTopics;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.apache.kafka.common.TopicPartition;
@@ -32,6 +37,7 @@ final class Finish {
 
     private final MoveContext move;
     private final SourceReader source;
+    private final GroupSwitch groups;
     private final boolean force;
 
     /** The topics whose missing records an earlier command has reported. */
@@ -52,6 +58,11 @@ final class Finish {
         this.reportedGaps = gaps(move.stored().topicsIn(Stage.COPYING)).stream()
                 .map(Finding::topic)
                 .toList();
+        this.groups = new GroupSwitch(move, source, this::unacceptedGaps);
+    }
+
+    GroupSwitch groups() {
+        return groups;
     }
 
     Reply askOperator() {
@@ -81,30 +92,65 @@ final class Finish {
      * @param first whether the applications' topics have yet to be checked, which takes many requests
      */
     MoveState.Applications findApplications(List<String> wanted, List<String> active, boolean first) {
-        GroupReader.Listing groups = source.refreshGroups(true);
-        if (!groups.denied().isEmpty()) {
-            return new MoveState.Applications(List.of(Planner.deniedGroups(groups)), Users.NONE, false);
+        GroupReader.Listing listing = source.refreshGroups(true);
+        if (!listing.denied().isEmpty()) {
+            return MoveState.Applications.refused(List.of(Planner.deniedGroups(listing)));
         }
-        List<Finding> refusals = new ArrayList<>(gaps(active));
-        refusals.removeIf(gap -> force && reportedGaps.contains(gap.topic()));
+        List<Finding> refusals = new ArrayList<>(unacceptedGaps(active));
         if (first) {
-            refusals.addAll(move.splitApplications(wanted, groups, settled()));
+            refusals.addAll(splits(wanted, listing));
         }
+        GroupSwitch.Readiness named = refusals.isEmpty() ? groups.await(wanted) : GroupSwitch.Readiness.READY;
+        refusals.addAll(named.refusals());
         if (!refusals.isEmpty()) {
-            return new MoveState.Applications(refusals, Users.NONE, false);
+            return MoveState.Applications.refused(refusals);
         }
-        Users users = source.users(active, !force);
+        Users users = source.users(active, !force).withGroups(named.running());
         move.view().awaiting(users);
-        return new MoveState.Applications(List.of(), users, positions(active).equals(drained));
+        return new MoveState.Applications(
+                List.of(), users, named.delays(), positions(active).equals(drained));
     }
 
-    /** The topics for which the applications of the finishing ones need not wait. */
-    private Predicate<String> settled() {
-        return move.request()
-                .selection()
-                .excluded()
-                .or(move.stored().selection().excluded())
-                .or(Set.copyOf(move.stored().topicsIn(Stage.FINISHED))::contains);
+    private List<Finding> splits(List<String> wanted, GroupReader.Listing listing) {
+        StoredMove stored = move.stored();
+        Set<String> writable = new HashSet<>(stored.topicsIn(Stage.FINISHED));
+        writable.addAll(wanted);
+        Predicate<String> stays = move.staying(name -> writable.contains(name) || move.isExcluded(name));
+        Applications all = move.applications(listing);
+        Applications others = all.without(
+                name -> stored.movesByItself(name) || move.request().groups().contains(name));
+        List<Finding> refusals = new ArrayList<>(groups.refusals(all, stays));
+        refusals.addAll(others.split(wanted, stays));
+        // Either half of an exactly-once application may be the one that moves.
+        Set<String> unknown = new TreeSet<>();
+        if (!move.request().groups().isEmpty()) {
+            all.hidden().stream().filter(stays).forEach(unknown::add);
+        }
+        if (!Collections.disjoint(all.hidden(), wanted)) {
+            others.all().forEach(each -> each.reads().stream().filter(stays).forEach(unknown::add));
+        }
+        unknown.retainAll(stored.topics().keySet());
+        if (refusals.isEmpty() && !unknown.isEmpty()) {
+            refusals.add(Code.SOURCE_DENIES.of(
+                    null,
+                    "an exactly-once application may also use " + Printable.list(unknown, Printable::of, 20)
+                            + ", which would stay on the source. To let the move find out, allow READ on the topic "
+                            + InternalRecords.OFFSETS_TOPIC
+                            + " to the principal of --from-config. If none does, name them in --exclude"));
+        }
+        return refusals;
+    }
+
+    /** Sets the offsets of the groups that move by themselves. Returns whether they are all on the target. */
+    boolean moveGroups(List<String> wanted) {
+        GroupSwitch.Readiness readiness = groups.await(wanted);
+        return readiness.isReady() && groups.set(readiness);
+    }
+
+    private List<Finding> unacceptedGaps(List<String> topics) {
+        return gaps(topics).stream()
+                .filter(gap -> !(force && reportedGaps.contains(gap.topic())))
+                .toList();
     }
 
     /** The operator must accept that records are missing. Kafka Streams deletes those of a repartition topic when it has processed them. */
@@ -182,6 +228,6 @@ final class Finish {
 
     private Positions positions(List<String> topics) {
         return new Positions(
-                source.watch().ends(topics), source.watch().groups().offsets(topics));
+                source.watch().ends(topics), source.watch().dependentGroups().offsets(topics));
     }
 }

@@ -16,8 +16,10 @@ import java.util.stream.Collectors;
  *
  * @param noFillers by compacted topic, why its gaps cannot become cheap fillers
  * @param roundTripMs to the target
+ * @param bytesPerSecond of the copy
  */
-record Forecast(List<SourceTopic> topics, Map<String, Notice> noFillers, long nowMs, long roundTripMs) {
+record Forecast(
+        List<SourceTopic> topics, Map<String, Notice> noFillers, long nowMs, long roundTripMs, long bytesPerSecond) {
     /** The topics are created and configured, and their logs checked. */
     private static final long PREPARATION_MS = 2_000;
 
@@ -59,7 +61,7 @@ record Forecast(List<SourceTopic> topics, Map<String, Notice> noFillers, long no
         return PREPARATION_MS
                 + PREPARATION_ROUND_TRIPS * roundTripMs
                 + Math.max(
-                        cost.bytes() / (PlanSummary.BYTES_PER_SECOND / 1000) + PlanSummary.unusedOffsetsMs(cost),
+                        Math.round(1000.0 * cost.bytes() / bytesPerSecond) + PlanSummary.unusedOffsetsMs(cost),
                         Math.round(slowestMs))
                 + (cost.fillers() > 0 ? SWEEP_MS + SWEEP_ROUND_TRIPS * roundTripMs : 0);
     }
@@ -97,7 +99,7 @@ record Forecast(List<SourceTopic> topics, Map<String, Notice> noFillers, long no
     /** Retention wins if it reaches the first record before the copy begins, or the last one before the copy ends. */
     List<Finding> retentionWarnings() {
         List<SourceTopic> urgent = urgent();
-        long urgentMs = new Forecast(urgent, noFillers, nowMs, roundTripMs).durationMs();
+        long urgentMs = new Forecast(urgent, noFillers, nowMs, roundTripMs, bytesPerSecond).durationMs();
         List<Finding> warnings = new ArrayList<>();
         for (SourceTopic topic : urgent) {
             long beginMs = PlanSummary.unusedOffsetsMs(

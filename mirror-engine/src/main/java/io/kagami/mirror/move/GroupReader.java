@@ -11,6 +11,7 @@ import io.kagami.protocol.client.admin.Result;
 import io.kagami.protocol.client.blocking.Groups;
 import io.kagami.protocol.client.blocking.Wire;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +34,8 @@ final class GroupReader {
      * @param active the topics that its members use, as far as the cluster shows them
      */
     record Group(Map<TopicPartition, Long> offsets, Set<String> active, boolean share) {
+        static final Group NONE = new Group(Map.of(), Set.of(), false);
+
         /** Those for which it has offsets or members. */
         Set<String> topics() {
             return Stream.concat(offsets.keySet().stream().map(TopicPartition::topic), active.stream())
@@ -52,6 +55,19 @@ final class GroupReader {
 
     /** @param denied those that the cluster lists, but does not describe */
     record Listing(SortedMap<String, Group> groups, Set<String> denied) {
+        static final Listing NONE = new Listing(Collections.emptySortedMap(), Set.of());
+
+        /** An empty one if the cluster does not have it. */
+        Group get(String name) {
+            return groups.getOrDefault(name, Group.NONE);
+        }
+
+        Listing without(Predicate<String> names) {
+            SortedMap<String, Group> kept = new TreeMap<>(groups);
+            kept.keySet().removeIf(names);
+            return new Listing(kept, denied);
+        }
+
         /** The groups that use these topics. */
         SortedMap<String, Group> within(Collection<String> topics) {
             Set<String> names = Set.copyOf(topics);

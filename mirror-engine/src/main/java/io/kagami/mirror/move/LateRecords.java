@@ -58,19 +58,20 @@ final class LateRecords {
     /** Those of the topics that have any, unless an application has begun on the target. */
     private List<String> find(List<String> topics) {
         Map<String, Receipt> receipts = move.relay().receipts();
+        Leftovers leftovers = new Leftovers(move, source);
         List<String> late = topics.stream()
                 .filter(topic -> receipts.containsKey(topic)
                         && !givenUp.contains(topic)
-                        && Confirmation.excess(
-                                        receipts.get(topic), source.watch().ends(List.of(topic)))
-                                > 0)
+                        && leftovers.lateOffsets(topic, receipts.get(topic).endOffsets()) > 0
+                        && !leftovers.isRecreated(topic, receipts.get(topic).endOffsets()))
                 .toList();
         if (late.isEmpty()) {
             return late;
         }
-        GroupReader.Listing onTarget = GroupReader.read(move.target().wire(), group -> true);
+        GroupReader.Listing onTarget =
+                GroupReader.read(move.target().wire(), group -> !move.stored().movesByItself(group));
         return new TargetCopies(move)
-                .own(late.stream()
+                .own(Findings.without(late, leftovers.lostOnTarget(late)).stream()
                         .filter(topic -> isUnread(receipts.get(topic), onTarget))
                         .toList());
     }

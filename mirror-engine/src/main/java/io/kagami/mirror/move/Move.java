@@ -4,6 +4,7 @@ import io.kagami.mirror.loop.MirrorLoop;
 import io.kagami.mirror.move.core.End;
 import io.kagami.mirror.move.core.MoveState;
 import io.kagami.mirror.operation.Runner;
+import io.kagami.mirror.ports.InternalRecords;
 import io.kagami.protocol.Transports;
 import io.kagami.protocol.client.blocking.Refused;
 import io.kagami.protocol.move.MoveRequest;
@@ -20,19 +21,24 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 
-/** Runs one command of a move: locks its directory, connects to the clusters, and has a {@link Runner} take the steps. */
+/** Runs the commands of one process: locks the move's directory, connects to the clusters, and has a {@link Runner} take the steps of each. */
 public final class Move implements Mover {
+    private static final String INTERRUPTED = "Interrupted. The same command continues the move.";
+
     private final EmbeddedNode nodes;
+    private final InternalRecords records;
 
-    /** Null until the command has its directory. */
-    private volatile BufferNode node;
+    /** Null until the first command has its directory. */
+    private volatile MoveProcess process;
 
-    private volatile MoveDirectory locked;
     private volatile boolean interrupted;
 
-    public Move(EmbeddedNode nodes) {
+    public Move(EmbeddedNode nodes, InternalRecords records) {
         this.nodes = nodes;
+        this.records = records;
     }
 
     @Override
@@ -42,22 +48,45 @@ public final class Move implements Mover {
 
     @Override
     public Outcome run(MoveRequest request, MoveView view) {
-        EventLoopGroup io = Transports.newGroup(1, "move");
-        try (MoveDirectory directory =
-                        request.has(Option.DRY_RUN) ? MoveDirectory.scratch() : MoveDirectory.lock(request.dir());
-                Side source = new Side("source", "--from", request.source(), io);
-                Side target = new Side("target", "--to", request.target(), io)) {
-            locked = directory;
-            StoredMove stored = request.dir() == null ? new StoredMove() : MoveDirectory.read(request.dir());
-            node = new BufferNode(nodes, directory, request, source, target, view);
-            try {
-                return takeSteps(new MoveContext(request, source, target, directory, stored, node, view));
-            } finally {
-                node.close();
-                if (!stored.hasOpenTopics()) {
-                    directory.forgetCredentials();
+        return connected(request, (source, target) -> {
+            try (MoveDirectory directory =
+                    request.changesNothing() ? MoveDirectory.scratch() : MoveDirectory.lock(request.dir())) {
+                StoredMove stored = request.dir() == null ? new StoredMove() : MoveDirectory.read(request.dir());
+                process = new MoveProcess(
+                        directory, stored, new BufferNode(nodes, directory, stored, request, source, target, view));
+                try {
+                    return takeSteps(new MoveContext(request, source, target, process, records, view), () -> false);
+                } finally {
+                    process.close();
+                    if (!stored.hasOpenTopics()) {
+                        directory.forgetCredentials();
+                    }
                 }
             }
+        });
+    }
+
+    @Override
+    public Outcome join(MoveRequest request, MoveView view, BooleanSupplier cancelled) {
+        if (process == null || !process.isFollowed() || request.has(Option.FOLLOW) || request.has(Option.DRY_RUN)) {
+            throw new IllegalStateException("This command needs a process of its own");
+        }
+        return connected(
+                request,
+                (source, target) ->
+                        takeSteps(new MoveContext(request, source, target, process, records, view), cancelled));
+    }
+
+    /** Empty unless the process follows, and has read both clusters. Any thread may call it. */
+    public Optional<MoveProcess.Reading> reading() {
+        return Optional.ofNullable(process).flatMap(MoveProcess::reading);
+    }
+
+    private static Outcome connected(MoveRequest request, BiFunction<Side, Side, Outcome> command) {
+        EventLoopGroup io = Transports.newGroup(1, "move");
+        try (Side source = new Side("source", "--from", request.source(), io);
+                Side target = new Side("target", "--to", request.target(), io)) {
+            return command.apply(source, target);
         } catch (Refused e) {
             return Outcome.error(e.getMessage());
         } finally {
@@ -65,38 +94,47 @@ public final class Move implements Mover {
         }
     }
 
-    private Outcome takeSteps(MoveContext move) {
-        End end;
+    private Outcome takeSteps(MoveContext move, BooleanSupplier cancelled) {
+        try (MoveProcess.Turn turn = move.turn()) {
+            End end = awaitEnd(move, cancelled);
+            turn.take();
+            Outcome outcome = move.outcome(end);
+            if (!outcome.receipts().isEmpty()) {
+                move.writeReceipt(end.errors());
+            }
+            return outcome;
+        }
+    }
+
+    private End awaitEnd(MoveContext move, BooleanSupplier cancelled) {
         try (MirrorLoop loop = new MirrorLoop("move", Platform.current().wallClock())) {
             Runner<MoveState> runner = new Runner<>(
-                    loop, () -> interrupted, new MoveRun(move), MoveState.begin(move.request(), loop.elapsedMs()));
-            end = CompletableFuture.supplyAsync(runner::start, loop::post)
+                    loop,
+                    () -> interrupted || cancelled.getAsBoolean(),
+                    new MoveRun(move),
+                    MoveState.begin(move.request(), loop.elapsedMs()));
+            return CompletableFuture.supplyAsync(runner::start, loop::post)
                     .thenCompose(result -> result)
                     .get()
                     .end();
-        } catch (InterruptedException | CancellationException e) {
+        } catch (InterruptedException e) {
             interrupted = true;
-            throw new Refused("Interrupted. The same command continues the move.", e);
+            throw new Refused(INTERRUPTED, e);
         } catch (ExecutionException e) {
-            throw e.getCause() instanceof Refused refused
-                    ? refused
-                    : new IllegalStateException("A step of the move has failed", e.getCause());
+            throw switch (e.getCause()) {
+                case Refused refused -> refused;
+                case CancellationException cancellation -> new Refused(INTERRUPTED, cancellation);
+                default -> new IllegalStateException("A step of the move has failed", e.getCause());
+            };
         }
-        Outcome outcome = move.outcome(end);
-        if (!outcome.receipts().isEmpty()) {
-            move.writeReceipt(end.errors());
-        }
-        return outcome;
     }
 
     @Override
     public void interrupt() {
         interrupted = true;
-        if (node != null) {
-            node.close();
-        }
-        if (locked != null) {
-            locked.close();
+        if (process != null) {
+            process.close();
+            process.directory().close();
         }
     }
 }

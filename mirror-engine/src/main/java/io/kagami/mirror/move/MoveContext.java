@@ -4,6 +4,7 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.move.StoredMove.Stage;
 import io.kagami.mirror.move.StoredMove.Written;
 import io.kagami.mirror.move.core.End;
+import io.kagami.mirror.ports.InternalRecords;
 import io.kagami.protocol.client.blocking.Refused;
 import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.move.Finding;
@@ -21,6 +22,7 @@ import io.kagami.protocol.move.Users;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -39,6 +41,9 @@ final class MoveContext {
     private final MoveRequest request;
     private final Side source;
     private final Side target;
+    private final MoveProcess process;
+    private final MoveProcess.Turn turn;
+    private final InternalRecords records;
     private final MoveDirectory directory;
     private final StoredMove stored;
     private final BufferNode node;
@@ -53,6 +58,9 @@ final class MoveContext {
     /** The topics that this command has finished. */
     private final List<String> finished = new ArrayList<>();
 
+    /** The named groups, once they have moved. */
+    private List<String> movedGroups = List.of();
+
     /** Null unless the operator has been shown one. */
     private Plan plan;
 
@@ -60,18 +68,30 @@ final class MoveContext {
             MoveRequest request,
             Side source,
             Side target,
-            MoveDirectory directory,
-            StoredMove stored,
-            BufferNode node,
+            MoveProcess process,
+            InternalRecords records,
             MoveView view) {
         this.request = request;
         this.source = source;
         this.target = target;
-        this.directory = directory;
-        this.stored = stored;
-        this.node = node;
+        this.process = process;
+        this.turn = process.newTurn();
+        this.directory = process.directory();
+        this.stored = process.stored();
+        this.node = process.node();
+        this.records = records;
         this.view = view;
-        this.scope = request.narrows() ? request.selection().filter() : name -> true;
+        this.scope = request.movesOnlyGroups()
+                ? name -> false
+                : request.narrows() ? request.selection().filter() : name -> true;
+    }
+
+    MoveProcess process() {
+        return process;
+    }
+
+    MoveProcess.Turn turn() {
+        return turn;
     }
 
     MoveRequest request() {
@@ -117,15 +137,40 @@ final class MoveContext {
         warnings.addAll(made.warnings());
     }
 
+    /** Other commands go on while the operator thinks. */
     void confirm(Question question, List<String> topics) {
         if (!request.has(Option.YES)) {
+            List<?> before = state(topics);
+            turn.close();
             view.confirm(question, topics);
+            turn.take();
+            if (!state(topics).equals(before)) {
+                throw new Refused(
+                        "Another command has changed the move meanwhile. Nothing was changed. Repeat the command.");
+            }
         }
+    }
+
+    private List<?> state(List<String> topics) {
+        return List.of(
+                stored.selection(),
+                stored.groups().values().stream()
+                        .filter(group -> !Collections.disjoint(group.joined(), topics))
+                        .toList(),
+                topics.stream()
+                        .map(name ->
+                                Optional.ofNullable(stored.topics().get(name)).map(StoredMove.Topic::stage))
+                        .toList());
     }
 
     /** Whether the command waits for the topic. The move's other topics are only copied meanwhile. */
     boolean isInScope(String topic) {
         return scope.test(topic);
+    }
+
+    /** Whether the operator has said that the topic stays on the source. */
+    boolean isExcluded(String topic) {
+        return request.selection().excluded().or(stored.selection().excluded()).test(topic);
     }
 
     List<String> finishedInScope() {
@@ -166,20 +211,22 @@ final class MoveContext {
                 name -> stored.topics().containsKey(name)
                         ? stored.topics().get(name).written()
                         : Written.UNKNOWN,
-                request.has(Option.ACCEPT_MARKERS));
+                request.has(Option.ACCEPT_MARKERS),
+                stored.bytesPerSecond(request));
+    }
+
+    Applications applications(GroupReader.Listing groups) {
+        return Applications.read(source, records, groups);
     }
 
     /**
-     * The refusals for topics whose applications need others too. A topic that the target has got in another way is not missing.
+     * Tells whether a topic would be missing on the target. One that the target has got in another way is not.
      *
-     * @param settled whether a topic need not move with these
+     * @param settled whether a topic is not needed, or is about to finish
      */
-    List<Finding> splitApplications(Collection<String> names, GroupReader.Listing groups, Predicate<String> settled) {
+    Predicate<String> staying(Predicate<String> settled) {
         Set<String> onTarget = target.userTopics().topics().keySet();
-        return Applications.read(source, groups)
-                .split(
-                        names,
-                        name -> !settled.test(name) && (stored.topics().containsKey(name) || !onTarget.contains(name)));
+        return name -> !settled.test(name) && (stored.topics().containsKey(name) || !onTarget.contains(name));
     }
 
     /** Prints each failure once, and returns all. Unlike a warning, it is no part of the outcome if it passes. */
@@ -199,6 +246,7 @@ final class MoveContext {
 
     void define(Selection selection, boolean copiesAcls) {
         stored.define(route(), selection, copiesAcls);
+        stored.throttle(stored.bytesPerSecond(request));
         store();
     }
 
@@ -237,17 +285,71 @@ final class MoveContext {
         }
     }
 
+    /** The node must know a group that moves by itself before it hands over any topic. */
+    void changeGroup(String name, UnaryOperator<StoredMove.Group> change) {
+        StoredMove.Group after = change.apply(stored.groups().getOrDefault(name, StoredMove.Group.NEW));
+        if (!after.equals(stored.groups().put(name, after))) {
+            store();
+        }
+        relay().configure(stored);
+    }
+
+    /** From now on, the target gets no record in these topics that the source lacks. */
+    void admitReaders(Collection<String> topics) {
+        topics.forEach(name -> change(name, StoredMove.Topic::withReaders));
+        relay().configure(stored);
+    }
+
     /** Warns of records or offsets that the target lacks, and keeps that for the topic's receipt. */
     void lose(Finding loss) {
         change(loss.topic(), topic -> topic.withLoss(loss));
         warn(List.of(loss));
     }
 
-    /** Their applications can start on the target, whatever else the command reports. */
-    void finish(List<String> topics) {
-        createAcls(topics);
-        setStage(topics, Stage.FINISHED);
-        finished.addAll(topics);
+    /**
+     * Their applications can start on the target, whatever else the command reports.
+     *
+     * @param groups those that move by themselves
+     * @param others as the source has them
+     */
+    void finish(List<Receipt> receipts, Set<String> groups, GroupReader.Listing others) {
+        List<String> topics = receipts.stream().map(Receipt::topic).toList();
+        if (!topics.isEmpty() || !groups.isEmpty()) {
+            createAcls(topics);
+            groups.forEach(name -> stored.groups().computeIfPresent(name, (same, group) -> group.afterSwitch()));
+            storeSwitch(receipts, others);
+            finished.addAll(topics);
+            movedGroups = request.groups();
+        }
+    }
+
+    /** A directory of format 10 has the end offsets only in its node. Its late commits count from now. */
+    void adoptReceipts(GroupReader.Listing groups) {
+        List<String> topics = stored.topicsIn(Stage.FINISHED).stream()
+                .filter(name -> stored.topics().get(name).finishedEnds().isEmpty())
+                .toList();
+        if (!topics.isEmpty()) {
+            storeSwitch(
+                    topics.stream()
+                            .map(relay().receipts()::get)
+                            .filter(Objects::nonNull)
+                            .toList(),
+                    groups);
+        }
+    }
+
+    private void storeSwitch(List<Receipt> receipts, GroupReader.Listing groups) {
+        receipts.forEach(receipt ->
+                stored.topics().compute(receipt.topic(), (name, topic) -> topic.finishedAt(receipt.endOffsets())));
+        groups.offsets(receipts.stream().map(Receipt::topic).toList())
+                .forEach((name, offsets) -> stored.groups()
+                        .put(
+                                name,
+                                stored.groups()
+                                        .getOrDefault(name, StoredMove.Group.NEW)
+                                        .leaving(offsets, Map.of())
+                                        .afterSwitch()));
+        store();
     }
 
     /** @param finishing topics that count as finished */
@@ -300,6 +402,8 @@ final class MoveContext {
                         .toList(),
                 shown,
                 receipts,
+                movedGroups,
+                end.status(),
                 end.users(),
                 end.errors(),
                 Stream.of(

@@ -55,7 +55,8 @@ final class MoveDirectory implements AutoCloseable {
             if (!tryLock(channel)) {
                 channel.close();
                 throw new Refused("Another kagami move is running in " + path
-                        + ". Wait for it, or stop it with Ctrl-C; the next command continues its work.");
+                        + ". Wait for it, or stop it with Ctrl-C; the next command continues its work."
+                        + " One with --follow takes further commands once it has begun to copy.");
             }
             MoveDirectory directory = new MoveDirectory(path.toAbsolutePath(), channel);
             if (!Files.exists(path.resolve(STATE))) {

@@ -19,15 +19,17 @@ final class MoveRun implements Steps<MoveState> {
     private final Finish finish;
     private final LateRecords late;
     private final Confirmation confirmation;
+    private final Status status;
 
     MoveRun(MoveContext move) {
-        SourceReader source = new SourceReader(move.source());
+        SourceReader source = new SourceReader(move.source(), move.stored()::movesByItself);
         this.move = move;
         this.acceptance = new Acceptance(move, source);
         this.late = new LateRecords(move, source);
         this.copy = new Copy(move, source, late);
         this.finish = new Finish(move, source);
         this.confirmation = new Confirmation(move, source);
+        this.status = new Status(move, source);
     }
 
     @Override
@@ -42,43 +44,60 @@ final class MoveRun implements Steps<MoveState> {
 
     @Override
     public CompletionStage<MoveState> run(MoveState state, BooleanSupplier current) {
+        move.turn().take();
+        return CompletableFuture.completedFuture(endingTurn(take(state)));
+    }
+
+    private MoveState endingTurn(MoveState next) {
+        if (next.endsTurn()) {
+            move.turn().close();
+        }
+        return next;
+    }
+
+    private MoveState take(MoveState state) {
         List<String> wanted = state.round().wanted();
         List<String> topics = state.round().next();
-        return CompletableFuture.completedFuture(
-                switch (state.step()) {
-                    case IDENTIFY -> state.afterIdentification(acceptance.identify());
-                    case ABANDON -> state.endWith(new Abandonment(move).run());
-                    case ASK_TO_START_OVER -> state.afterAskingToStartOver(new StartOver(move).ask());
-                    case PLAN -> state.afterPlan(acceptance.plan());
-                    case PREPARE -> {
-                        copy.prepare();
-                        yield state.afterPreparation(Pauses.nowMs());
-                    }
-                    case COPY ->
-                        copy.read(state.awaitsApplications())
-                                .map(copied ->
-                                        state.afterCopy(copied, move.view().mayPrompt(), Pauses.nowMs()))
-                                .orElseGet(() -> state.again(Pauses.nowMs()));
-                    case AWAIT_OPERATOR ->
-                        state.afterOperator(finish.askOperator(), finish.showUsers(wanted), Pauses.nowMs());
-                    case AWAIT_APPLICATIONS ->
-                        state.afterApplications(
-                                finish.findApplications(wanted, topics, !state.awaitsApplications()), Pauses.nowMs());
-                    case DRAIN -> state.afterDrain(finish.drain(topics), Pauses.nowMs());
-                    case PROVE_IDLE -> proveIdle(state, topics);
-                    case HAND_OVER -> handOver(state, topics);
-                    case FIND_LATE_RECORDS ->
-                        state.afterSearch(late.search(wanted, state.waits().finishing()), Pauses.nowMs());
-                    case REOPEN -> {
-                        late.reopen(topics);
-                        yield state.again(Pauses.nowMs());
-                    }
-                    case CONFIRM ->
-                        state.afterConfirmation(confirmation.conclude(wanted, finish.hasHandedOver()), Pauses.nowMs());
-                    case GIVE_UP ->
-                        state.afterGivingUp(late.giveUpAll(state.end().errors().getFirst()), Pauses.nowMs());
-                    case END -> throw new IllegalStateException("The move has ended");
-                });
+        return switch (state.step()) {
+            case IDENTIFY -> state.afterIdentification(acceptance.identify());
+            case REPORT -> state.endWith(status.report());
+            case ABANDON -> state.endWith(new Abandonment(move).run());
+            case ASK_TO_START_OVER -> state.afterAskingToStartOver(new StartOver(move).ask());
+            case PLAN -> state.afterPlan(acceptance.plan());
+            case PREPARE -> {
+                copy.prepare();
+                yield state.afterPreparation(Pauses.nowMs());
+            }
+            case COPY ->
+                copy.read(state.awaitsApplications(), finish.groups())
+                        .map(copied -> state.afterCopy(copied, move.view().mayPrompt(), Pauses.nowMs()))
+                        .orElseGet(() -> state.again(Pauses.nowMs()));
+            case WATCH -> {
+                status.watch(copy);
+                yield state.again(Pauses.nowMs());
+            }
+            case AWAIT_OPERATOR -> state.afterOperator(finish.askOperator(), finish.showUsers(wanted), Pauses.nowMs());
+            case AWAIT_APPLICATIONS ->
+                state.afterApplications(
+                        finish.findApplications(wanted, topics, !state.awaitsApplications()), Pauses.nowMs());
+            case DRAIN -> state.afterDrain(finish.drain(topics), Pauses.nowMs());
+            case PROVE_IDLE -> proveIdle(state, topics);
+            case HAND_OVER -> handOver(state, topics);
+            case FIND_LATE_RECORDS ->
+                state.afterSearch(late.search(wanted, state.waits().finishing()), Pauses.nowMs());
+            case REOPEN -> {
+                late.reopen(topics);
+                yield state.again(Pauses.nowMs());
+            }
+            case MOVE_GROUPS -> state.afterGroups(finish.moveGroups(wanted), Pauses.nowMs());
+            case CONFIRM ->
+                state.afterConfirmation(
+                        confirmation.conclude(wanted, finish.groups().groups(wanted), finish.hasHandedOver()),
+                        Pauses.nowMs());
+            case GIVE_UP ->
+                state.afterGivingUp(late.giveUpAll(state.end().errors().getFirst()), Pauses.nowMs());
+            case END -> throw new IllegalStateException("The move has ended");
+        };
     }
 
     private MoveState proveIdle(MoveState state, List<String> topics) {
@@ -97,9 +116,10 @@ final class MoveRun implements Steps<MoveState> {
 
     @Override
     public Optional<MoveState> onFailure(MoveState state, Throwable failure) {
-        Optional<MoveState> next =
-                failure instanceof Refused ? state.afterOutage(failure.getMessage(), Pauses.nowMs()) : Optional.empty();
+        Optional<MoveState> next = failure instanceof Refused && !move.process().isClosed()
+                ? state.afterOutage(failure.getMessage(), Pauses.nowMs())
+                : Optional.empty();
         next.ifPresent(retry -> move.view().retrying(failure.getMessage()));
-        return next;
+        return next.map(this::endingTurn);
     }
 }

@@ -41,7 +41,13 @@ record Plan(
                         urgent.contains(topic.name())))
                 .toList();
         return new PlanSummary(
-                topics, List.copyOf(groups), acls, forecast.durationMs(), forecast.roundTripMs(), warnings);
+                topics,
+                List.copyOf(groups),
+                acls,
+                forecast.durationMs(),
+                forecast.roundTripMs(),
+                forecast.bytesPerSecond(),
+                warnings);
     }
 
     static List<String> admitted(List<SourceTopic> topics, List<Finding> refusals) {

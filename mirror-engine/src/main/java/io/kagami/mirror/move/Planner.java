@@ -17,6 +17,7 @@ import io.kagami.protocol.client.blocking.Offsets;
 import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.move.Finding;
 import io.kagami.protocol.move.Finding.Code;
+import io.kagami.protocol.move.PlanSummary;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.status.Notice;
@@ -58,6 +59,7 @@ final class Planner {
     private final Supplier<Relay> relay;
     private final Function<String, Written> written;
     private final boolean acceptsMarkers;
+    private final long bytesPerSecond;
     private final List<Finding> refusals = new ArrayList<>();
     private final List<Finding> warnings = new ArrayList<>();
     private final List<NewTopic> creations = new ArrayList<>();
@@ -72,7 +74,9 @@ final class Planner {
             Side target,
             Supplier<Relay> relay,
             Function<String, Written> written,
-            boolean acceptsMarkers) {
+            boolean acceptsMarkers,
+            long bytesPerSecond) {
+        this.bytesPerSecond = Math.min(bytesPerSecond, PlanSummary.BYTES_PER_SECOND);
         this.acceptsMarkers = acceptsMarkers;
         this.written = written;
         this.source = source;
@@ -121,7 +125,7 @@ final class Planner {
             boolean toKagami = !unseen.isEmpty() && target.isKagami();
             unseen.forEach(topic -> judgeSamples(topic, toKagami));
         }
-        Forecast forecast = new Forecast(topics, noFillers, Pauses.wallMs(), roundTripMs());
+        Forecast forecast = new Forecast(topics, noFillers, Pauses.wallMs(), roundTripMs(), bytesPerSecond);
         warnings.addAll(forecast.warnings());
         return new Plan(forecast, creations, existing.keySet(), groups, acls, refusals, warnings);
     }
@@ -309,7 +313,7 @@ final class Planner {
         if (names.isEmpty()) {
             return;
         }
-        MirrorResponse response = relay.get().planPush(names);
+        MirrorResponse response = relay.get().planPush(names, acceptsMarkers);
         refusals.addAll(Findings.failures(response, names));
         // The groups have been checked above, including those that the node has not synced yet.
         Findings.warnings(response).stream()

@@ -2,13 +2,10 @@ package io.kagami.mirror.move;
 
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.move.Backlog;
-import io.kagami.protocol.status.Notice;
-import io.kagami.protocol.status.PushState;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -32,6 +29,7 @@ final class Progress {
     private final Map<TopicPartition, Long> firstOffsets = new HashMap<>();
     private final Map<String, Mark> marks = new HashMap<>();
     private final Map<String, Long> completeAtMs = new HashMap<>();
+    private final Map<String, Long> seenAtMs = new HashMap<>();
     private final Set<String> caughtUp = new HashSet<>();
     private long advancedAtMs;
 
@@ -51,6 +49,11 @@ final class Progress {
         for (Map.Entry<String, Relay.Topic> entry : topics.entrySet()) {
             String name = entry.getKey();
             Map<Integer, Long> topicEnds = byTopic.getOrDefault(name, Map.of());
+            if (!entry.getValue().isPushed()) {
+                // It may be starting over.
+                topicEnds.keySet().forEach(partition -> confirmed.remove(new TopicPartition(name, partition)));
+            }
+            seenAtMs.putIfAbsent(name, nowMs);
             for (MirrorPartitionDescription pushed : entry.getValue().pushed()) {
                 TopicPartition partition = new TopicPartition(name, pushed.partition());
                 if (pushed.sourceOffset() >= 0
@@ -95,17 +98,9 @@ final class Progress {
                 && nowMs - completeAtMs.get(name) <= LAG_MS_MAX
                 && topic.isFetching()
                 && topic.pushed().size() == ends.size()
-                && topic.pushed().stream().allMatch(Progress::isSteady)) {
+                && topic.isSteady()) {
             caughtUp.add(name);
         }
-    }
-
-    /** Any other note is a delay, such as a retry or fillers that the target has yet to clean. */
-    private static boolean isSteady(MirrorPartitionDescription pushed) {
-        return PushState.PUSHING.name().equals(pushed.state())
-                && Objects.requireNonNullElse(pushed.notes(), List.<Notice>of()).stream()
-                        .allMatch(
-                                note -> note.is(StatusCode.PUSH_OPEN_TRANSACTION) || note.is(StatusCode.PUSH_SKIPPED));
     }
 
     private boolean has(String topic, Map<Integer, Long> ends) {
@@ -142,6 +137,11 @@ final class Progress {
 
     boolean hasCaughtUp(String topic) {
         return caughtUp.contains(topic);
+    }
+
+    /** The target has all that the source had this long ago. Until it has caught up once, it is the time for which this command has copied. */
+    long lagMs(String topic, long nowMs) {
+        return nowMs - completeAtMs.getOrDefault(topic, seenAtMs.getOrDefault(topic, nowMs));
     }
 
     /** When the target last confirmed records, or was removing fillers; 0 before that. */

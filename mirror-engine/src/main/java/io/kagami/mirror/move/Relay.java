@@ -1,6 +1,8 @@
 package io.kagami.mirror.move;
 
+import io.kagami.mirror.core.ByteRate;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.TopicSelector;
 import io.kagami.protocol.MirrorMessages.AlterClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.ApplyClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.ApplyClusterMirrorsResponse;
@@ -24,8 +26,8 @@ import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.PushState;
+import io.kagami.protocol.status.StatusCode;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -69,6 +71,26 @@ final class Relay {
             return exists() && fetched.stream().allMatch(partition -> "MIRRORING".equals(partition.state()));
         }
 
+        /** Whether all partitions are pushed without a delay, such as a retry or fillers that the target has yet to clean. */
+        boolean isSteady() {
+            return isPushed()
+                    && pushed.stream()
+                            .allMatch(partition -> PushState.PUSHING.name().equals(partition.state())
+                                    && Stream.ofNullable(partition.notes())
+                                            .flatMap(List::stream)
+                                            .allMatch(note -> note.is(StatusCode.PUSH_OPEN_TRANSACTION)
+                                                    || note.is(StatusCode.PUSH_SKIPPED)));
+        }
+
+        /** The target has all offsets below it. -1 if it is unknown. */
+        long confirmedOffset(int number) {
+            return pushed.stream()
+                    .filter(partition -> partition.partition() == number)
+                    .mapToLong(MirrorPartitionDescription::sourceOffset)
+                    .findAny()
+                    .orElse(-1);
+        }
+
         /** The failures that no retry will end. */
         List<Notice> failures() {
             return Stream.concat(fetched.stream(), pushed.stream())
@@ -88,16 +110,18 @@ final class Relay {
     }
 
     private final EmbeddedNode.Running node;
-    private final Permit[] pushOptions;
-    private List<String> preferred = List.of();
 
-    Relay(EmbeddedNode.Running node, boolean acceptsMarkers) {
+    /** By mirror, the configs that depend on the move's state, as the node has them. An empty value is unset. */
+    private final Map<String, Map<String, String>> variable = Map.of(SOURCE, new TreeMap<>(), TARGET, new TreeMap<>());
+
+    Relay(EmbeddedNode.Running node) {
         this.node = node;
-        this.pushOptions = acceptsMarkers ? new Permit[] {Permit.ACCEPT_MARKERS} : new Permit[0];
     }
 
     /** Creates the mirrors, or gives them the present addresses and credentials. */
-    void define(Side source, Side target) {
+    void define(Side source, Side target, StoredMove stored, long bytesPerSecond) {
+        variable.get(SOURCE).putAll(ofSource(stored, bytesPerSecond));
+        variable.get(TARGET).putAll(ofTarget(stored));
         var response = call(
                 PrivateApi.APPLY_CLUSTER_MIRRORS,
                 new ApplyClusterMirrorsRequest(List.of(definition(SOURCE, source), definition(TARGET, target)), false),
@@ -111,8 +135,11 @@ final class Relay {
         check(response.errorCode(), response.errorMessage());
     }
 
-    private static MirrorDefinition definition(String name, Side side) {
+    private MirrorDefinition definition(String name, Side side) {
         Map<String, String> configs = side.mirrorConfigs();
+        variable.get(name).entrySet().stream()
+                .filter(config -> !config.getValue().isEmpty())
+                .forEach(config -> configs.put(config.getKey(), config.getValue()));
         configs.put("salvage", "false");
         configs.put("config.sync.destructive", "apply");
         configs.put("acls.exclude", "*");
@@ -123,18 +150,65 @@ final class Relay {
         return new MirrorDefinition(name, configs);
     }
 
+    private static Map<String, String> ofSource(StoredMove stored, long bytesPerSecond) {
+        return Map.of(
+                "throttle.rate",
+                bytesPerSecond == ByteRate.UNLIMITED ? "" : Long.toString(bytesPerSecond),
+                "groups.exclude",
+                patterns(stored.groups().keySet().stream().filter(stored::movesByItself)));
+    }
+
+    private static Map<String, String> ofTarget(StoredMove stored) {
+        return Map.of(
+                "push.read.topics",
+                patterns(stored.topics().keySet().stream()
+                        .filter(name -> stored.topics().get(name).read())),
+                "groups.exclude",
+                patterns(stored.groups().keySet().stream().filter(stored::movesByItself)));
+    }
+
+    private static String patterns(Stream<String> names) {
+        return names.map(Relay::onlyMatching).collect(Collectors.joining(","));
+    }
+
+    /** A group's name can have any character. */
+    private static String onlyMatching(String name) {
+        return name.codePoints()
+                .mapToObj(each -> each < 128 && (Character.isLetterOrDigit(each) || each == '-' || each == '_')
+                        ? Character.toString(each)
+                        : "\\x{" + Integer.toHexString(each) + "}")
+                .collect(Collectors.joining("", "(", ")"));
+    }
+
+    static boolean canExclude(String group) {
+        return onlyMatching(group).length() <= TopicSelector.PATTERN_CHARS_MAX;
+    }
+
+    /** Gives the node the rate, the groups that no handover may set, and the topics that have readers. */
+    void configure(StoredMove stored) {
+        alter(SOURCE, ofSource(stored, stored.bytesPerSecond()));
+        alter(TARGET, ofTarget(stored));
+    }
+
     /** While one of these topics lags, no other is fetched. */
     void prefer(List<String> topics) {
-        if (!topics.equals(preferred)) {
-            String patterns =
-                    topics.stream().map(name -> name.replace(".", "[.]")).collect(Collectors.joining(","));
+        alter(SOURCE, Map.of("priority.topics", patterns(topics.stream())));
+    }
+
+    private void alter(String mirror, Map<String, String> wanted) {
+        Map<String, String> changes = new TreeMap<>();
+        wanted.forEach((key, value) -> {
+            if (!value.equals(variable.get(mirror).getOrDefault(key, ""))) {
+                changes.put(key, value.isEmpty() ? null : value);
+            }
+        });
+        if (!changes.isEmpty()) {
             MirrorResponse response = call(
                     PrivateApi.ALTER_CLUSTER_MIRROR,
-                    new AlterClusterMirrorRequest(
-                            SOURCE, Collections.singletonMap("priority.topics", topics.isEmpty() ? null : patterns)),
+                    new AlterClusterMirrorRequest(mirror, changes),
                     MirrorResponse.class);
             check(response.errorCode(), response.errorMessage());
-            preferred = topics;
+            variable.get(mirror).putAll(wanted);
         }
     }
 
@@ -197,17 +271,16 @@ final class Relay {
         return send(PrivateApi.ACCEPT_MIRROR_TOPICS, SOURCE, topics, null);
     }
 
-    MirrorResponse planPush(Collection<String> topics) {
-        return send(
-                PrivateApi.PUSH_MIRROR_TOPICS,
-                TARGET,
-                topics,
-                null,
-                Stream.concat(Stream.of(pushOptions), Stream.of(Permit.DRY_RUN)).toArray(Permit[]::new));
+    MirrorResponse planPush(Collection<String> topics, boolean acceptsMarkers) {
+        return acceptsMarkers
+                ? send(PrivateApi.PUSH_MIRROR_TOPICS, TARGET, topics, null, Permit.ACCEPT_MARKERS, Permit.DRY_RUN)
+                : send(PrivateApi.PUSH_MIRROR_TOPICS, TARGET, topics, null, Permit.DRY_RUN);
     }
 
-    MirrorResponse push(Collection<String> topics) {
-        return send(PrivateApi.PUSH_MIRROR_TOPICS, TARGET, topics, null, pushOptions);
+    MirrorResponse push(Collection<String> topics, boolean acceptsMarkers) {
+        return acceptsMarkers
+                ? send(PrivateApi.PUSH_MIRROR_TOPICS, TARGET, topics, null, Permit.ACCEPT_MARKERS)
+                : send(PrivateApi.PUSH_MIRROR_TOPICS, TARGET, topics, null);
     }
 
     /** @param force whether the target's configs stay as they are */

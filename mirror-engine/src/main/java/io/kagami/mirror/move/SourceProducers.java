@@ -4,13 +4,17 @@ import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.admin.LogCalls;
 import io.kagami.protocol.client.admin.OffsetQuery;
 import io.kagami.protocol.client.blocking.Offsets;
+import io.kagami.protocol.move.MoveStatus.Writer;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.RecordBatches;
 import io.kagami.protocol.use.LogTail;
 import io.kagami.protocol.use.WriteHistory;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.function.LongFunction;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.DescribeProducersResponseData.ProducerState;
@@ -18,6 +22,8 @@ import org.apache.kafka.common.protocol.ApiKeys;
 
 /** Finds out who has written to the source's topics. Kafka describes only idempotent producers, from 2.8 on, and their transactional IDs from 3.0 on. */
 record SourceProducers(Side source) {
+    private static final int LAST_BATCH_BYTES = 32 << 10;
+
     /** It omits the partitions that the source does not describe. */
     Map<TopicPartition, List<ProducerState>> describe(ClusterMetadata metadata) {
         Map<TopicPartition, List<ProducerState>> described = new HashMap<>();
@@ -43,6 +49,44 @@ record SourceProducers(Side source) {
                     .forEach(broker -> ids.putAll(source.wire().call(broker, LogCalls.transactionalIds())));
         }
         return id -> ids.getOrDefault(id, "producer ID " + id);
+    }
+
+    /**
+     * By topic, the latest first. Of the producers without an ID, it sees only one that has written a partition's last batch.
+     *
+     * @param ends the high watermarks
+     */
+    Map<String, List<Writer>> writers(ClusterMetadata metadata, Map<TopicPartition, Long> ends) {
+        LongFunction<String> names = names();
+        Map<String, Map<Optional<String>, Long>> lastMs = new HashMap<>();
+        BiConsumer<TopicPartition, Writer> add =
+                (partition, writer) -> lastMs.computeIfAbsent(partition.topic(), any -> new HashMap<>())
+                        .merge(Optional.ofNullable(writer.name()), writer.lastWriteMs(), Math::max);
+        Map<TopicPartition, List<ProducerState>> described = describe(metadata);
+        described.forEach((partition, states) -> states.forEach(
+                state -> add.accept(partition, new Writer(names.apply(state.producerId()), state.lastTimestamp()))));
+        Map<TopicPartition, Long> lastOffsets = new HashMap<>(ends);
+        lastOffsets.values().removeIf(end -> end == 0);
+        lastOffsets.replaceAll((partition, end) -> end - 1);
+        new SampleReader(source.wire(), metadata).read(lastOffsets, LAST_BATCH_BYTES, (partition, data) -> {
+            List<BatchView> batches = RecordBatches.of(RecordBatches.bytes(data.records()));
+            batches.stream()
+                    .filter(batch -> batch.producerId() < 0 || !described.containsKey(partition))
+                    .forEach(batch -> add.accept(
+                            partition,
+                            new Writer(
+                                    batch.producerId() < 0 ? null : names.apply(batch.producerId()),
+                                    batch.maxTimestamp())));
+            return data.errorCode() != 0 || !batches.isEmpty();
+        });
+        Map<String, List<Writer>> writers = new HashMap<>();
+        lastMs.forEach((topic, byName) -> writers.put(
+                topic,
+                byName.entrySet().stream()
+                        .map(each -> new Writer(each.getKey().orElse(null), each.getValue()))
+                        .sorted(Comparator.comparingLong(Writer::lastWriteMs).reversed())
+                        .toList()));
+        return writers;
     }
 
     /**

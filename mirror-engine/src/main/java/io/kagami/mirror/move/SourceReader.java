@@ -19,16 +19,16 @@ import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 
 /** Reads the source for a {@link SourceWatch}, as often as the size of the cluster allows. */
 final class SourceReader {
     private static final long EVERY_MS = 1_000;
     private static final long EAGERLY_MS = 100;
-    private static final int PAUSE_PER_READING = 4;
     private static final long RECENT_MS = 10_000;
 
     private final Side source;
-    private final SourceWatch watch = new SourceWatch();
+    private final SourceWatch watch;
     private final Pace endsPace = new Pace();
     private final Pace groupsPace = new Pace();
     private final Pace producersPace = new Pace();
@@ -37,22 +37,10 @@ final class SourceReader {
     private ClusterMetadata metadata;
     private Map<String, List<String>> producers = Map.of();
 
-    private static final class Pace {
-        private Long endedMs;
-        private long tookMs;
-
-        void run(long everyMs, Runnable reading) {
-            long beganMs = Pauses.nowMs();
-            if (endedMs == null || beganMs - endedMs >= Math.max(everyMs, tookMs * PAUSE_PER_READING)) {
-                reading.run();
-                endedMs = Pauses.nowMs();
-                tookMs = Math.min(endedMs - beganMs, 10 * everyMs);
-            }
-        }
-    }
-
-    SourceReader(Side source) {
+    /** @param independent see {@link SourceWatch} */
+    SourceReader(Side source, Predicate<String> independent) {
         this.source = source;
+        this.watch = new SourceWatch(independent);
     }
 
     SourceWatch watch() {
@@ -62,6 +50,11 @@ final class SourceReader {
     /** The wanted ones that the source had at the last {@link #refresh}. */
     Set<String> topics() {
         return topics;
+    }
+
+    /** Of a topic whose end offsets were read. */
+    Uuid id(String topic) {
+        return metadata.topics().get(topic).topicId();
     }
 
     /** Reads the topics and their end offsets, if that is due. */

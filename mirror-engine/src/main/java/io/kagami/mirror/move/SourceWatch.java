@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.apache.kafka.common.TopicPartition;
 
 /** Tells from successive readings of the source who still uses its topics. */
@@ -28,7 +29,13 @@ final class SourceWatch {
     private final Map<TopicPartition, Long> ends = new HashMap<>();
     private final Map<TopicPartition, Long> stableEnds = new HashMap<>();
     private final Map<String, TopicUse> uses = new HashMap<>();
+    private final Predicate<String> independent;
     private GroupReader.Listing groups;
+
+    /** @param independent the groups that do not move with their topics, and so do not count as their users */
+    SourceWatch(Predicate<String> independent) {
+        this.independent = independent;
+    }
 
     /** The readings must cover all partitions of their topics. The last stable offsets must be the later one, or a write would look like a transaction. */
     void onEnds(
@@ -106,12 +113,32 @@ final class SourceWatch {
             names.addAll(use.groups(patient));
         }));
         written.values().removeIf(producers -> !producers.areSeen());
+        names.removeIf(independent);
         return new Users(written, List.copyOf(names));
+    }
+
+    /** Those of the groups of which the readings do not prove that they have stopped. */
+    List<String> running(Collection<String> names, boolean patient) {
+        return names.stream()
+                .filter(name -> groups.get(name).topics().stream()
+                        .flatMap(topic -> use(topic).stream())
+                        .anyMatch(
+                                use -> !use.knowsGroups() || use.groups(patient).contains(name)))
+                .toList();
+    }
+
+    /** Those that move with their topics. */
+    GroupReader.Listing dependentGroups() {
+        return groups.without(independent);
     }
 
     /** Whether the latest readings prove that nobody uses the topics. */
     boolean isIdle(Collection<String> topics, boolean patient) {
         return topics.stream()
-                .allMatch(topic -> use(topic).filter(use -> use.isIdle(patient)).isPresent());
+                .allMatch(topic -> use(topic)
+                        .filter(use -> use.producers().haveStopped()
+                                && use.knowsGroups()
+                                && use.groups(patient).stream().allMatch(independent))
+                        .isPresent());
     }
 }

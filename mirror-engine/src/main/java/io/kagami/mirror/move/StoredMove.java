@@ -1,19 +1,26 @@
 package io.kagami.mirror.move;
 
+import io.kagami.mirror.core.ByteRate;
 import io.kagami.protocol.JsonText;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclResource;
 import io.kagami.protocol.move.Finding;
+import io.kagami.protocol.move.MoveRequest;
 import io.kagami.protocol.move.Route;
 import io.kagami.protocol.move.Selection;
 import java.nio.file.Path;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
@@ -21,7 +28,7 @@ import org.apache.kafka.common.resource.PatternType;
 
 /** What a move remembers beside its node's metadata. It has no secret. */
 final class StoredMove {
-    private static final long VERSION = 1;
+    private static final long VERSION = 2;
 
     /** Assumed for a topic that was empty. */
     static final double BYTES_PER_OFFSET = 100;
@@ -41,6 +48,8 @@ final class StoredMove {
      * @param urgent whether the source's retention threatens its records
      * @param lateOffsets those that the source has received after the finish, as a command has last reported them
      * @param losses by code, why the target lacks records, group offsets or configs. Every receipt repeats them.
+     * @param read whether groups may read it on the target while it is copied
+     * @param finishedEnds by partition, the end offsets of its receipt; empty before that, and until a command has read the receipt of format 10
      */
     record Topic(
             Stage stage,
@@ -48,37 +57,48 @@ final class StoredMove {
             boolean urgent,
             long lateOffsets,
             Map<String, String> losses,
-            Written written) {
+            Written written,
+            boolean read,
+            List<Long> finishedEnds) {
         Topic(Stage stage, double bytesPerOffset, boolean urgent) {
-            this(stage, bytesPerOffset, urgent, 0, Map.of(), Written.UNKNOWN);
+            this(stage, bytesPerOffset, urgent, 0, Map.of(), Written.UNKNOWN, false, List.of());
         }
 
         /** A new copy has none of the old one's losses. */
         Topic in(Stage next) {
             return stage == Stage.STARTING_OVER && next == Stage.COPYING
                     ? new Topic(next, bytesPerOffset, urgent)
-                    : new Topic(next, bytesPerOffset, urgent, lateOffsets, losses, written);
+                    : new Topic(next, bytesPerOffset, urgent, lateOffsets, losses, written, read, finishedEnds);
+        }
+
+        Topic withReaders() {
+            return new Topic(stage, bytesPerOffset, urgent, lateOffsets, losses, written, true, finishedEnds);
+        }
+
+        Topic finishedAt(List<Long> ends) {
+            return new Topic(Stage.FINISHED, bytesPerOffset, urgent, lateOffsets, losses, written, read, ends);
         }
 
         Topic with(Written changed) {
-            return new Topic(stage, bytesPerOffset, urgent, lateOffsets, losses, changed);
+            return new Topic(stage, bytesPerOffset, urgent, lateOffsets, losses, changed, read, finishedEnds);
         }
 
         Topic withLoss(Finding loss) {
             Map<String, String> all = new TreeMap<>(losses);
             all.put(loss.code(), loss.text());
-            return new Topic(stage, bytesPerOffset, urgent, lateOffsets, all, written);
+            return new Topic(stage, bytesPerOffset, urgent, lateOffsets, all, written, read, finishedEnds);
         }
 
         /** The operator must accept the new number. */
         Topic withLateOffsets(long late) {
-            return new Topic(stage, bytesPerOffset, urgent, late, losses, written).without(Finding.Code.SOURCE_CHANGED);
+            return new Topic(stage, bytesPerOffset, urgent, late, losses, written, read, finishedEnds)
+                    .without(Finding.Code.SOURCE_CHANGED);
         }
 
         Topic without(Finding.Code loss) {
             Map<String, String> others = new TreeMap<>(losses);
             others.remove(loss.name());
-            return new Topic(stage, bytesPerOffset, urgent, lateOffsets, others, written);
+            return new Topic(stage, bytesPerOffset, urgent, lateOffsets, others, written, read, finishedEnds);
         }
     }
 
@@ -105,7 +125,42 @@ final class StoredMove {
         }
     }
 
+    /**
+     * A group that has left the source, or is about to. {@link GroupPlace} explains the other components.
+     *
+     * @param byItself whether {@code --groups} has named it. Otherwise it has moved only in the finished topics.
+     * @param joined the topics that it reads or writes, if it moves by itself
+     */
+    record Group(
+            boolean byItself,
+            boolean switched,
+            List<String> joined,
+            Map<TopicPartition, Long> left,
+            Map<TopicPartition, Long> replaced) {
+        static final Group NEW = new Group(false, false, List.of(), Map.of(), Map.of());
+
+        Group joining(List<String> topics) {
+            List<String> all = Stream.concat(joined.stream(), topics.stream())
+                    .distinct()
+                    .sorted()
+                    .toList();
+            return new Group(true, switched, all, left, replaced);
+        }
+
+        Group leaving(Map<TopicPartition, Long> onSource, Map<TopicPartition, Long> onTarget) {
+            Map<TopicPartition, Long> all = new HashMap<>(left);
+            all.putAll(onSource);
+            return new Group(byItself, switched, joined, all, onTarget);
+        }
+
+        Group afterSwitch() {
+            return new Group(byItself, true, joined, left, Map.of());
+        }
+    }
+
     private Route route;
+    private long bytesPerSecond = ByteRate.UNLIMITED;
+    private final NavigableMap<String, Group> groups = new TreeMap<>();
     private Selection selection = Selection.NONE;
     private boolean copiesAcls;
     private final NavigableMap<String, Topic> topics = new TreeMap<>();
@@ -132,6 +187,47 @@ final class StoredMove {
 
     NavigableMap<String, Topic> topics() {
         return topics;
+    }
+
+    long bytesPerSecond() {
+        return bytesPerSecond;
+    }
+
+    /** As it is once the command is accepted. */
+    long bytesPerSecond(MoveRequest request) {
+        return Objects.requireNonNullElse(request.settings().bytesPerSecond(), bytesPerSecond);
+    }
+
+    void throttle(long rate) {
+        bytesPerSecond = rate;
+    }
+
+    NavigableMap<String, Group> groups() {
+        return groups;
+    }
+
+    /** Whether no handover may set the group's offsets. */
+    boolean movesByItself(String group) {
+        return groups.getOrDefault(group, Group.NEW).byItself();
+    }
+
+    /** Within these topics. */
+    GroupPlace place(String name, GroupReader.Listing onSource, GroupReader.Listing onTarget, Set<String> within) {
+        Group group = groups.getOrDefault(name, Group.NEW);
+        GroupReader.Group there = onTarget.get(name).within(within);
+        return new GroupPlace(
+                onSource.get(name).within(within).offsets(),
+                there.offsets(),
+                !there.active().isEmpty(),
+                group.left(),
+                group.replaced(),
+                group.switched());
+    }
+
+    /** Those that the target has, or is getting. */
+    Set<String> copiedTopics() {
+        return Stream.concat(topicsIn(Stage.COPYING).stream(), topicsIn(Stage.FINISHED).stream())
+                .collect(Collectors.toSet());
     }
 
     List<String> topicsIn(Stage stage) {
@@ -164,7 +260,7 @@ final class StoredMove {
         return pendingAcls;
     }
 
-    /** The content of {@code move.json}. Its keys are the components of these records, and of {@link Topic} and {@link Written}. */
+    /** The content of {@code move.json}. Its keys are the components of these records, and of {@link Topic}, {@link Written} and {@link Group}. */
     record Json(
             long version,
             ClusterJson source,
@@ -172,7 +268,9 @@ final class StoredMove {
             List<String> include,
             List<String> exclude,
             boolean copiesAcls,
+            long bytesPerSecond,
             Map<String, Topic> topics,
+            Map<String, Group> groups,
             List<Map<String, String>> pendingAcls) {}
 
     record ClusterJson(String clusterId, String servers, Path file) {
@@ -189,14 +287,17 @@ final class StoredMove {
                 selection.topics(),
                 selection.exclude(),
                 copiesAcls,
+                bytesPerSecond,
                 topics,
+                groups,
                 pendingAcls.stream().map(Acl::fields).toList());
     }
 
     /** @throws IllegalArgumentException if this release has not written the text */
     static StoredMove parse(String text) {
         Object json = JsonText.read(text);
-        if (field(json, "version", Long.class) != VERSION) {
+        long version = field(json, "version", Long.class);
+        if (version > VERSION) {
             throw new IllegalArgumentException("a later release has written it");
         }
         StoredMove state = new StoredMove();
@@ -213,7 +314,21 @@ final class StoredMove {
                         field(row, "urgent", Boolean.class),
                         field(row, "lateOffsets", Long.class),
                         texts(field(row, "losses", Map.class)),
-                        written(((Map<?, ?>) row).get("written")))));
+                        written(((Map<?, ?>) row).get("written")),
+                        version > 1 && field(row, "read", Boolean.class),
+                        version > 1 ? numbers(row, "finishedEnds") : List.of())));
+        if (version > 1) {
+            state.throttle(field(json, "bytesPerSecond", Long.class));
+            Map<?, ?> groups = field(json, "groups", Map.class);
+            groups.forEach((name, row) -> state.groups.put(
+                    name.toString(),
+                    new Group(
+                            field(row, "byItself", Boolean.class),
+                            field(row, "switched", Boolean.class),
+                            words(row, "joined"),
+                            offsets(field(row, "left", Map.class)),
+                            offsets(field(row, "replaced", Map.class)))));
+        }
         for (Object row : field(json, "pendingAcls", List.class)) {
             state.pendingAcls.add(new Acl(
                     AclResource.valueOf(text(row, "resourceType")),
@@ -234,7 +349,25 @@ final class StoredMove {
                 : new Written(
                         Uuid.fromString(text(json, "sourceId")),
                         Uuid.fromString(text(json, "targetId")),
-                        words(json, "ends").stream().map(Long::valueOf).toList());
+                        numbers(json, "ends"));
+    }
+
+    private static List<Long> numbers(Object json, String name) {
+        return words(json, name).stream().map(Long::valueOf).toList();
+    }
+
+    /** The keys have the form {@code orders-0}. */
+    private static Map<TopicPartition, Long> offsets(Map<?, ?> json) {
+        Map<TopicPartition, Long> offsets = new HashMap<>();
+        for (Object key : json.keySet()) {
+            String name = key.toString();
+            int dash = name.lastIndexOf('-');
+            offsets.put(
+                    new TopicPartition(
+                            name.substring(0, Math.max(0, dash)), Integer.parseInt(name.substring(dash + 1))),
+                    field(json, name, Long.class));
+        }
+        return offsets;
     }
 
     private static Route.Cluster cluster(Map<?, ?> json) {

@@ -1,6 +1,7 @@
 package io.kagami.mirror.move;
 
 import io.kagami.mirror.move.StoredMove.Written;
+import io.kagami.protocol.Printable;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.admin.OffsetQuery;
 import io.kagami.protocol.ledger.Receipt;
@@ -130,13 +131,33 @@ record TargetCopies(MoveContext move) {
                 .toList();
     }
 
+    /** The refusals for the topics that a moved group reads on the target. Without their copy it would stall, or lose its offsets. */
+    List<Finding> readers(List<String> names) {
+        if (names.stream().noneMatch(name -> move.stored().topics().get(name).read())) {
+            return List.of();
+        }
+        GroupReader.Listing moved = GroupReader.read(move.target().wire(), move.stored()::movesByItself);
+        List<Finding> refusals = new ArrayList<>();
+        for (String name : names) {
+            Set<String> groups = moved.within(List.of(name)).keySet();
+            if (!groups.isEmpty()) {
+                refusals.add(
+                        Code.APPLICATION_SPLIT.of(
+                                name,
+                                "the groups " + Printable.list(groups, Printable::of, 10)
+                                        + " have moved, and read the topic on the target. Stop them, set their offsets on the source, and delete them on the target"));
+            }
+        }
+        return refusals;
+    }
+
     /** The refusals for the topics in which the target may have a record that the source lacks. */
     List<Finding> lastCopies(List<String> names) {
         Set<String> own = Set.copyOf(own(names));
         Map<String, Relay.Topic> topics = move.relay().topics();
         ClusterMetadata onSource = move.source().existing(names);
         Map<String, Logs> sources = logs(move.source(), onSource);
-        List<Finding> refusals = new ArrayList<>();
+        List<Finding> refusals = new ArrayList<>(readers(names));
         logs(move.target(), move.target().existing(names)).forEach((name, target) -> {
             Relay.Topic topic = topics.getOrDefault(name, Relay.Topic.ABSENT);
             if (!own.contains(name)) {

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.protocol.client.admin.TopicCalls;
 import io.kagami.protocol.move.Finding;
+import io.kagami.protocol.move.PlanSummary;
 import io.kagami.protocol.records.CommitFilter;
 import io.kagami.protocol.status.PushCost;
 import io.kagami.protocol.status.StatusCode;
@@ -33,9 +34,16 @@ class ForecastTest {
         List<SourceTopic> sparse =
                 List.of(topic("sparse", 1, log(0, 1_000_000, 100, 0), Map.of("cleanup.policy", "compact")));
         Forecast withoutCleaner = new Forecast(
-                sparse, Map.of("sparse", StatusCode.PUSH_NO_FILLERS.of("reason", "the cleaner is off")), NOW_MS, 0);
+                sparse,
+                Map.of("sparse", StatusCode.PUSH_NO_FILLERS.of("reason", "the cleaner is off")),
+                NOW_MS,
+                0,
+                PlanSummary.BYTES_PER_SECOND);
 
-        assertThat(new Forecast(sparse, Map.of(), NOW_MS, 0).cost().fillers()).isEqualTo(990_000);
+        assertThat(new Forecast(sparse, Map.of(), NOW_MS, 0, PlanSummary.BYTES_PER_SECOND)
+                        .cost()
+                        .fillers())
+                .isEqualTo(990_000);
         assertThat(withoutCleaner.cost().holes()).isEqualTo(990_000);
         assertThat(withoutCleaner.warnings()).extracting(Finding::code).contains("PUSH_NO_FILLERS");
     }
@@ -51,7 +59,14 @@ class ForecastTest {
     }
 
     private static long secondsAt50Ms(int partitions, LogSample log) {
-        return new Forecast(List.of(topic("t", partitions, log, Map.of())), Map.of(), NOW_MS, 50).durationMs() / 1000;
+        return new Forecast(
+                                List.of(topic("t", partitions, log, Map.of())),
+                                Map.of(),
+                                NOW_MS,
+                                50,
+                                PlanSummary.BYTES_PER_SECOND)
+                        .durationMs()
+                / 1000;
     }
 
     @Test
@@ -83,7 +98,8 @@ class ForecastTest {
                                 Map.of("cleanup.policy", "compact", "retention.ms", "1"))),
                 Map.of(),
                 NOW_MS,
-                0);
+                0,
+                PlanSummary.BYTES_PER_SECOND);
 
         assertThat(forecast.urgent()).extracting(SourceTopic::name).containsExactly("old", "full");
         assertThat(forecast.retentionWarnings()).isEmpty();
@@ -95,7 +111,8 @@ class ForecastTest {
         for (SourceTopic topic : List.of(
                 topic("high", 1, log(start, start + 1_000, 1, 7 * DAY_MS), A_WEEK),
                 topic("large", 1, log(0, 1_000_000_000, 1, 3_600_000), Map.of("retention.ms", "3600000")))) {
-            assertThat(new Forecast(List.of(topic), Map.of(), NOW_MS, 0).retentionWarnings())
+            assertThat(new Forecast(List.of(topic), Map.of(), NOW_MS, 0, PlanSummary.BYTES_PER_SECOND)
+                            .retentionWarnings())
                     .extracting(Finding::code)
                     .containsExactly("RETENTION_MAY_WIN");
         }

@@ -3,6 +3,7 @@ package io.kagami.mirror.move;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kagami.protocol.JsonText;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclResource;
 import io.kagami.protocol.client.ClusterMetadata;
@@ -17,6 +18,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -40,7 +42,18 @@ class MoveDirectoryTest {
                                 true,
                                 3,
                                 Map.of("RETENTION_GAP", "why"),
-                                new StoredMove.Written(new Uuid(1, 1), new Uuid(2, 2), List.of(7L, 0L))));
+                                new StoredMove.Written(new Uuid(1, 1), new Uuid(2, 2), List.of(7L, 0L)),
+                                true,
+                                List.of(7L, 0L)));
+        state.throttle(5_000);
+        state.groups()
+                .put(
+                        "a, \"b\"",
+                        StoredMove.Group.NEW
+                                .joining(List.of("orders-1"))
+                                .leaving(
+                                        Map.of(new TopicPartition("orders-1", 2), 5L),
+                                        Map.of(new TopicPartition("orders-1", 2), 3L)));
         state.pendingAcls().add(Acl.allowAll(AclResource.TOPIC));
         return state;
     }
@@ -86,6 +99,14 @@ class MoveDirectoryTest {
     @Test
     void aDamagedStateIsNoNewMove() throws IOException {
         Files.writeString(dir.resolve("move.json"), "{\"version\": 1}");
+
+        assertThatThrownBy(() -> MoveDirectory.read(dir)).isInstanceOf(Refused.class);
+    }
+
+    @Test
+    void theStateOfALaterReleaseIsRefused() throws IOException {
+        String json = JsonText.write(state().toJson());
+        Files.writeString(dir.resolve("move.json"), json.replace("\"version\":2", "\"version\":3"));
 
         assertThatThrownBy(() -> MoveDirectory.read(dir)).isInstanceOf(Refused.class);
     }

@@ -27,7 +27,16 @@ class MoveStateTest {
     private static final Users GROUP = new Users(new TreeMap<>(), List.of("g"), new TreeMap<>(), new TreeMap<>());
 
     private static MoveState begin(Option... options) {
-        return MoveState.begin(new MoveRequest(null, null, null, Selection.NONE, Set.of(options), TIMEOUT_MS), 0);
+        return MoveState.begin(
+                new MoveRequest(
+                        null,
+                        null,
+                        null,
+                        Selection.NONE,
+                        List.of(),
+                        Set.of(options),
+                        new MoveRequest.Settings(TIMEOUT_MS, null, null)),
+                0);
     }
 
     private static MoveState copying(Option... options) {
@@ -35,7 +44,7 @@ class MoveStateTest {
     }
 
     private static Copied copied(List<String> active, boolean caughtUp, List<Finding> failures, long advancedAtMs) {
-        return new Copied(TOPICS, active, caughtUp, failures, List.of(), advancedAtMs, 0);
+        return new Copied(TOPICS, active, false, caughtUp, failures, List.of(), advancedAtMs, 0);
     }
 
     private static MoveState awaiting() {
@@ -90,14 +99,15 @@ class MoveStateTest {
     @Test
     void aHandoverNeedsNoUsersADrainAndAProof() {
         assertThat(awaiting()
-                        .afterApplications(new MoveState.Applications(List.of(), GROUP, true), 0)
+                        .afterApplications(new MoveState.Applications(List.of(), GROUP, List.of(), true), 0)
                         .step())
                 .isEqualTo(Step.COPY);
         assertThat(awaiting()
-                        .afterApplications(new MoveState.Applications(List.of(), Users.NONE, false), 0)
+                        .afterApplications(new MoveState.Applications(List.of(), Users.NONE, List.of(), false), 0)
                         .step())
                 .isEqualTo(Step.DRAIN);
-        MoveState proving = awaiting().afterApplications(new MoveState.Applications(List.of(), Users.NONE, true), 0);
+        MoveState proving =
+                awaiting().afterApplications(new MoveState.Applications(List.of(), Users.NONE, List.of(), true), 0);
 
         assertThat(proving.afterProof(false, List.of(), 0).step()).isEqualTo(Step.COPY);
         assertThat(proving.afterProof(true, FAILURE, 0).step()).isEqualTo(Step.COPY);
@@ -122,9 +132,37 @@ class MoveStateTest {
         assertThat(waiting.step()).isEqualTo(Step.COPY);
         assertThat(waiting.afterSearch(new Late(true, List.of()), TIMEOUT_MS + 1)
                         .step())
-                .isEqualTo(Step.CONFIRM);
+                .isEqualTo(Step.MOVE_GROUPS);
         assertThat(reopening.step()).isEqualTo(Step.REOPEN);
         assertThat(reopening.round().next()).containsExactly("b");
+    }
+
+    @Test
+    void groupsAreConfirmedOnlyOnceTheyHaveStoppedAndHaveTheirOffsets() {
+        MoveState awaiting = copying(Option.FINISH)
+                .afterCopy(new Copied(List.of(), List.of(), true, true, List.of(), List.of(), 0, 0), false, 0);
+
+        assertThat(awaiting.step()).isEqualTo(Step.AWAIT_APPLICATIONS);
+        assertThat(awaiting.afterApplications(new MoveState.Applications(List.of(), Users.NONE, FAILURE, false), 0)
+                        .step())
+                .isEqualTo(Step.COPY);
+        assertThat(awaiting.afterApplications(new MoveState.Applications(List.of(), Users.NONE, List.of(), false), 0)
+                        .step())
+                .isEqualTo(Step.FIND_LATE_RECORDS);
+        assertThat(awaiting.afterGroups(false, 0).step()).isEqualTo(Step.COPY);
+        assertThat(awaiting.afterGroups(true, 0).step()).isEqualTo(Step.CONFIRM);
+    }
+
+    @Test
+    void followingEndsNeitherAtAFailureNorAtAnOutage() {
+        MoveState following = copying(Option.FOLLOW);
+
+        assertThat(following
+                        .afterCopy(copied(List.of(), false, FAILURE, 0), false, 9 * TIMEOUT_MS)
+                        .step())
+                .isEqualTo(Step.WATCH);
+        assertThat(following.afterOutage("down", 9 * TIMEOUT_MS).orElseThrow().step())
+                .isEqualTo(Step.COPY);
     }
 
     @Test

@@ -21,7 +21,7 @@ class SourceWatchTest {
     private static final TopicPartition B = new TopicPartition("b", 0);
     private static final List<String> ONLY_A = List.of("a");
 
-    private final SourceWatch watch = new SourceWatch();
+    private final SourceWatch watch = new SourceWatch(group -> false);
     private final Map<TopicPartition, Long> ends = new HashMap<>(Map.of(A, 5L, B, 5L));
     private final Map<TopicPartition, Long> open = new HashMap<>();
     private final SortedMap<String, GroupReader.Group> groups = new TreeMap<>();
@@ -39,7 +39,7 @@ class SourceWatchTest {
 
     @Test
     void anOpenTransactionHoldsBackTheOffsetsBehindIt() {
-        SourceWatch watched = new SourceWatch();
+        SourceWatch watched = new SourceWatch(group -> false);
         TopicPartition open = new TopicPartition("open", 0);
         TopicPartition stable = new TopicPartition("stable", 0);
 

@@ -232,4 +232,9 @@ public record Receipt(
             long offset,
             long ageMs,
             @IfSet GroupDifference difference) {}
+
+    /** By partition. */
+    public List<Long> endOffsets() {
+        return partitions.stream().map(PartitionReceipt::endOffset).toList();
+    }
 }

@@ -8,13 +8,19 @@ import java.util.stream.Stream;
  *
  * @param code that of a {@link Code}, a {@link StatusCode} or a Kafka error
  * @param topic null if it concerns the whole move
+ * @param group null unless the remedy needs its name
  */
-public record Finding(String code, String topic, String text, Fix fix) {
+public record Finding(String code, String topic, String group, String text, Fix fix) {
+    public Finding(String code, String topic, String text, Fix fix) {
+        this(code, topic, null, text, fix);
+    }
+
     /** What the move finds itself. The names are published. */
     public enum Code {
         SAME_CLUSTER,
         OTHER_CLUSTER,
         NO_TOPIC,
+        NO_GROUP,
         SOURCE_DENIES,
         TARGET_DENIES,
         TARGET_UNSUPPORTED,
@@ -30,6 +36,7 @@ public record Finding(String code, String topic, String text, Fix fix) {
         SOURCE_IN_USE,
         SOURCE_CHANGED,
         OFFSETS_DIFFER,
+        GROUP_ON_BOTH,
         NO_PROGRESS,
         ERROR;
 
@@ -49,7 +56,9 @@ public record Finding(String code, String topic, String text, Fix fix) {
         /** The target may have the only copy of some records, which no command deletes. */
         SAVE_AND_START_OVER,
         ABANDON,
-        FORCE
+        FORCE,
+        /** Moves the finding's group again. */
+        FINISH_GROUP
     }
 
     public boolean is(Enum<?> other) {

@@ -12,9 +12,22 @@ import java.util.Set;
  * What the operator has asked for.
  *
  * @param dir null in a dry run without one
+ * @param groups those that a finish moves by themselves
  */
 public record MoveRequest(
-        Path dir, Client source, Client target, Selection selection, Set<Option> options, long timeoutMs) {
+        Path dir,
+        Client source,
+        Client target,
+        Selection selection,
+        List<String> groups,
+        Set<Option> options,
+        Settings settings) {
+    /**
+     * @param bytesPerSecond null keeps the move's rate
+     * @param metricsListener of {@code --follow}; null for the default
+     */
+    public record Settings(long timeoutMs, Long bytesPerSecond, String metricsListener) {}
+
     /** The switches of {@code kagami move}. */
     public enum Option {
         ACLS,
@@ -22,6 +35,8 @@ public record MoveRequest(
         ACCEPT_MARKERS,
         DRY_RUN,
         YES,
+        FOLLOW,
+        STATUS,
         FINISH,
         ABANDON,
         START_OVER,
@@ -58,6 +73,20 @@ public record MoveRequest(
 
     public boolean has(Option option) {
         return options.contains(option);
+    }
+
+    public long timeoutMs() {
+        return settings.timeoutMs();
+    }
+
+    /** Whether it leaves the clusters and the directory as they are, and so can run beside any other command. */
+    public boolean changesNothing() {
+        return has(Option.DRY_RUN) || has(Option.STATUS);
+    }
+
+    /** A finish that names groups takes no topic by default. */
+    public boolean movesOnlyGroups() {
+        return !groups.isEmpty() && selection.topics().isEmpty();
     }
 
     /** Whether the selection picks topics of an existing move, instead of defining the move. */

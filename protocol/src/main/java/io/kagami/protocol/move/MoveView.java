@@ -24,7 +24,9 @@ public interface MoveView {
         HANDING_OVER,
         /** The topics were finished, and have late records. Their applications must not start on the target. */
         REOPENED,
-        ABANDONING
+        ABANDONING,
+        /** From now on, further commands can {@link Mover#join}. */
+        FOLLOWING
     }
 
     /** Whether somebody can ask for the finish while the command runs. */
@@ -45,6 +47,9 @@ public interface MoveView {
 
     /** The move awaits the operator. */
     void caughtUp(int topics, Users users);
+
+    /** The move follows the source, and its copy has caught up. */
+    void following(MoveStatus status);
 
     /** The finish awaits the applications. */
     void awaiting(Users users);

@@ -11,6 +11,8 @@ import java.util.List;
  * @param unfinished the move's other topics that are still being copied
  * @param plan null unless the command has made one
  * @param receipts of the topics that have moved, also if the command has failed for others
+ * @param groups those that have moved by themselves
+ * @param status null unless the state is {@link State#STATUS}
  */
 public record Outcome(
         State state,
@@ -19,11 +21,15 @@ public record Outcome(
         List<String> unfinished,
         PlanSummary plan,
         List<Receipt> receipts,
+        List<String> groups,
+        MoveStatus status,
         Users users,
         List<Finding> errors,
         List<Finding> warnings) {
     public enum State {
         PLANNED,
+        /** The errors are the problems that the move has. */
+        STATUS,
         /** Nothing was written to the target. */
         REFUSED,
         /** The applications must not start on the target yet. */
@@ -41,6 +47,8 @@ public record Outcome(
                 List.of(),
                 null,
                 List.of(),
+                List.of(),
+                null,
                 Users.NONE,
                 List.of(Finding.Code.ERROR.of(null, text)),
                 List.of());

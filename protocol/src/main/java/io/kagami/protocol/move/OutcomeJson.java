@@ -1,5 +1,6 @@
 package io.kagami.protocol.move;
 
+import io.kagami.protocol.JsonText;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.command.Times;
 import io.kagami.protocol.ledger.Receipt;
@@ -16,6 +17,8 @@ public record OutcomeJson(
         List<String> unfinished,
         Plan plan,
         List<Moved> receipts,
+        @JsonText.IfSet List<String> movedGroups,
+        @JsonText.IfSet MoveStatus status,
         Map<String, List<String>> activeProducers,
         List<String> activeGroups,
         Map<String, Long> offsetsBehindTransactions,
@@ -39,7 +42,8 @@ public record OutcomeJson(
 
     record Group(String group, int partition, long offset) {}
 
-    record Problem(String code, String topic, String text) {}
+    record Problem(
+            String code, String topic, @JsonText.IfSet String group, String text) {}
 
     public static OutcomeJson of(Outcome outcome) {
         Route route = outcome.route();
@@ -51,6 +55,8 @@ public record OutcomeJson(
                 outcome.unfinished(),
                 outcome.plan() == null ? null : of(outcome.plan()),
                 outcome.receipts().stream().map(OutcomeJson::of).toList(),
+                outcome.groups(),
+                outcome.status(),
                 outcome.users().producers(),
                 outcome.users().groups(),
                 outcome.users().unstable(),
@@ -87,9 +93,7 @@ public record OutcomeJson(
         return new Moved(
                 receipt.topic(),
                 Times.format(receipt.stoppedAtMs()),
-                receipt.partitions().stream()
-                        .map(Receipt.PartitionReceipt::endOffset)
-                        .toList(),
+                receipt.endOffsets(),
                 receipt.groups().stream()
                         .map(row -> new Group(row.group(), row.partition(), row.offset()))
                         .toList(),
@@ -98,7 +102,7 @@ public record OutcomeJson(
 
     private static List<Problem> of(List<Finding> findings) {
         return findings.stream()
-                .map(each -> new Problem(each.code(), each.topic(), each.text()))
+                .map(each -> new Problem(each.code(), each.topic(), each.group(), each.text()))
                 .toList();
     }
 }

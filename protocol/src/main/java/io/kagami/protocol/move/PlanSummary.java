@@ -9,6 +9,7 @@ import java.util.List;
  *
  * @param acls those to create
  * @param roundTripMs to the target
+ * @param bytesPerSecond the rate on which the duration is based
  */
 public record PlanSummary(
         List<Topic> topics,
@@ -16,8 +17,9 @@ public record PlanSummary(
         List<Acl> acls,
         long durationMs,
         long roundTripMs,
+        long bytesPerSecond,
         List<Finding> warnings) {
-    /** Assumed, because the plan cannot measure the link without writing to the target. */
+    /** Assumed without a lower {@code --rate}, because the plan cannot measure the link without writing to the target. */
     public static final long BYTES_PER_SECOND = 100_000_000;
 
     /** @param copiedFirst whether the source's retention threatens its records */

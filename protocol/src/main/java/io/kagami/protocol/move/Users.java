@@ -4,6 +4,7 @@ import io.kagami.protocol.use.TopicUse.Producers;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * Who still uses the source's topics.
@@ -18,6 +19,17 @@ public record Users(
         SortedMap<String, Long> unstable,
         SortedMap<String, Producers> paused) {
     public static final Users NONE = new Users(new TreeMap<>(), List.of(), new TreeMap<>(), new TreeMap<>());
+
+    public Users withGroups(List<String> more) {
+        return new Users(
+                producers,
+                Stream.concat(groups.stream(), more.stream())
+                        .distinct()
+                        .sorted()
+                        .toList(),
+                unstable,
+                paused);
+    }
 
     public boolean isEmpty() {
         return producers.isEmpty() && groups.isEmpty();

@@ -108,6 +108,11 @@ public final class CommandText {
         return escaped.equals(topic) || topic.startsWith("-") ? "(" + escaped + ")" : escaped;
     }
 
+    /** The name as one entry of {@code --groups}. */
+    public static String group(String name) {
+        return name.replace(",", "\\,");
+    }
+
     /** The value as one argument. */
     public static String quoted(String value) {
         return UNQUOTED.matcher(value).matches() ? value : "'" + value.replace("'", "'\\''") + "'";

@@ -154,9 +154,9 @@ public final class TopicUse {
         members = Set.copyOf(withMembers);
         commits.keySet().retainAll(offsets.keySet());
         boolean first = listings == null;
-        offsets.forEach(
-                (group, now) -> commits.computeIfAbsent(group, any -> new Activity(first ? now : "", askedMs, nowMs))
-                        .read(now, askedMs, nowMs));
+        offsets.forEach((group, now) -> commits.computeIfAbsent(
+                        group, any -> new Activity(first ? now : "", askedMs, nowMs))
+                .read(now, askedMs, nowMs));
         listings = first ? new Activity("", askedMs, nowMs) : listings;
         listings.askedMs = askedMs;
     }
@@ -179,9 +179,11 @@ public final class TopicUse {
 
     /** Whether neither a producer nor a group is left. It needs readings of the groups. */
     public boolean isIdle(boolean patient) {
-        return producers().haveStopped()
-                && listings != null
-                && listings.silentMs() >= quietMs
-                && groups(patient).isEmpty();
+        return producers().haveStopped() && knowsGroups() && groups(patient).isEmpty();
+    }
+
+    /** Whether the groups have been read for long enough to show those that only commit. */
+    public boolean knowsGroups() {
+        return listings != null && listings.silentMs() >= quietMs;
     }
 }

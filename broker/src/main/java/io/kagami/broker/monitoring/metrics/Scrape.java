@@ -61,6 +61,10 @@ public final class Scrape implements AutoCloseable {
         registry.getPrometheusRegistry().register((MultiCollector) this::collect);
     }
 
+    void add(Consumer<Samples> collector) {
+        collectors.add(collector);
+    }
+
     /** Adds the free space of the log directories. */
     public void addDisks(LogDirectory logs) {
         collectors.add(new DiskMeters(

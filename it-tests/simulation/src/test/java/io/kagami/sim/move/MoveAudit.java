@@ -37,6 +37,9 @@ final class MoveAudit {
     /** The topics whose applications certainly still run on the old cluster. */
     final Set<String> inUse = new TreeSet<>();
 
+    /** By group. Each checks what it gets. */
+    final Map<String, Reader> readers = new TreeMap<>();
+
     /** By log of the new cluster, the acknowledged records that somebody else than the move has written there. */
     private final Map<SourceLog, Map<Long, SimpleRecord>> foreign = new LinkedHashMap<>();
 
@@ -86,6 +89,11 @@ final class MoveAudit {
 
     void onTargetRequest(ApiMessage request) {
         switch (request) {
+            case OffsetCommitRequestData commit
+            when readers.containsKey(commit.groupId()) ->
+                require(
+                        !readers.get(commit.groupId()).runsOn(world.old),
+                        () -> "The offsets of " + commit.groupId() + " are set while it runs");
             case OffsetCommitRequestData commit -> commit.topics().forEach(topic -> onSwitch(topic.name()));
             case IncrementalAlterConfigsRequestData alter
             when !alter.validateOnly() -> alter.resources().forEach(resource -> remember(resource.resourceName()));
@@ -110,6 +118,9 @@ final class MoveAudit {
                 world.receiptTopics().containsAll(receipts),
                 () -> "The file has " + world.receiptTopics() + " instead of " + receipts);
         receipts.forEach(topic -> checkSwitch(topic, outcome));
+        readers.values().stream()
+                .filter(reader -> outcome.groups().contains(reader.group) || receipts.contains(reader.topic))
+                .forEach(Reader::onReceipt);
         if (outcome.state() == State.ABANDONED && !options.contains(Option.FORCE)) {
             outcome.topics().stream()
                     .filter(topic -> world.next.topics.containsKey(topic) && !hasForeignRecords(topic))
@@ -126,7 +137,7 @@ final class MoveAudit {
         require(!inUse.contains(topic), () -> topic + " has finished while its applications run");
         Predicate<Enum<?>> reports = code -> Stream.concat(outcome.warnings().stream(), outcome.errors().stream())
                 .anyMatch(finding -> finding.is(code) && topic.equals(finding.topic()));
-        Snapshot before = known.get(topic);
+        Snapshot before = world.old.topics.containsKey(topic) ? known.get(topic) : new Snapshot(List.of(), Map.of());
         for (int partition = 0; partition < before.ends().size(); partition++) {
             if (!reports.test(Code.SOURCE_CHANGED)) {
                 checkRecords(topic, partition, before.ends().get(partition), reports.test(StatusCode.RETENTION_GAP));
@@ -135,7 +146,9 @@ final class MoveAudit {
                 checkOffsets(topic, partition, before);
             }
         }
-        checkConfigs(topic);
+        if (world.old.topics.containsKey(topic)) {
+            checkConfigs(topic);
+        }
         moved.add(topic);
     }
 
@@ -170,7 +183,7 @@ final class MoveAudit {
             long most = MoveWorld.offset(world.old, group, topic, partition);
             long found = MoveWorld.offset(world.next, group, topic, partition);
             require(
-                    least < 0 || (found >= least && found <= Math.max(start, most)),
+                    least < 0 || readers.containsKey(group) || (found >= least && found <= Math.max(start, most)),
                     () -> group + " has the offset " + found + " in " + topic + "-" + partition + " instead of "
                             + least);
         });
@@ -199,7 +212,7 @@ final class MoveAudit {
     }
 
     /** What a {@code read_committed} consumer has ever been able to get. */
-    private static NavigableMap<Long, SimpleRecord> visible(SourceLog log) {
+    static NavigableMap<Long, SimpleRecord> visible(SourceLog log) {
         return PushAudit.visible(
                 log.history.values().stream().map(SourceLog.Batch::decode).toList());
     }

@@ -28,7 +28,8 @@ import java.util.stream.Stream;
 
 /**
  * A whole move, by an operator who follows the guide. Applications run on the old cluster while it is copied, stop in any order, and start on the new
- * cluster once they have a receipt. Commands are killed at any step, and forgotten clients use the old cluster during and after the switch.
+ * cluster once they have a receipt. Readers can go before their topics, and a process can follow.
+ * Commands are killed at any step, and forgotten clients use the old cluster during and after the switch.
  *
  * <p>{@link MoveAudit} judges every outcome. Here, only a hazard may make a command fail for a reason that needs the operator.
  */
@@ -50,7 +51,10 @@ final class MoveSwarm {
         RETENTION_GAP_ACCEPTED,
         STARTED_OVER,
         LAST_COPY_KEPT,
-        ABANDONED
+        ABANDONED,
+        READER_BEFORE_ITS_TOPIC,
+        GROUP_ON_BOTH_ACCEPTED,
+        FINISHED_BESIDE_FOLLOWER
     }
 
     /** What a person does wrong. */
@@ -70,9 +74,15 @@ final class MoveSwarm {
     private final SplittableRandom random;
     private final List<Application> applications = new ArrayList<>();
     private final Set<Application> switching = new HashSet<>();
+    private final List<Reader> readers = new ArrayList<>();
+    private final boolean follows;
+    private boolean accepted;
     private final MoveFaults faults;
     private final List<Fault> kinds;
     private final Hazard hazard;
+
+    /** Null unless that hazard has struck. */
+    private String abandonedTopic;
 
     private MoveSwarm(World simulated, Consumer<Reached> reached) {
         this.world = new MoveWorld(simulated);
@@ -85,7 +95,8 @@ final class MoveSwarm {
                 .toList();
         this.hazard = random.nextBoolean() ? Hazard.NONE : pick(List.of(Hazard.values()));
         world.nextApis.replicationMsMax = pick(List.of(5, 50, 200));
-        simulated.describe(hazard + " " + kinds);
+        this.follows = random.nextBoolean();
+        simulated.describe(hazard + " " + kinds + (follows ? " followed" : ""));
     }
 
     /** Returns the hash of the run. */
@@ -96,7 +107,6 @@ final class MoveSwarm {
     private void run() {
         IntStream.range(0, random.nextInt(1, 3)).forEach(each -> addApplication());
         Selection all = new Selection(List.of("all"), List.of());
-        boolean accepted = false;
         for (int attempt = 0; !accepted; attempt++) {
             accepted = attempt(all, attempt < 2, false, Option.YES)
                     .filter(outcome -> outcome.route() != null && outcome.state() != State.REFUSED)
@@ -110,9 +120,11 @@ final class MoveSwarm {
         if (random.nextInt(3) == 0) {
             finishTooEarly();
         }
+        moveSomeReaders();
         if (applications.size() > 1 && random.nextBoolean()) {
             finish(List.of(applications.getFirst()));
             reached.accept(Reached.FINISHED_BESIDE_RUNNING_APPLICATION);
+            moveSomeReaders();
         }
         finish(applications);
         for (int round = random.nextInt(3); round > 0; round--) {
@@ -133,6 +145,26 @@ final class MoveSwarm {
         }
         applications.add(new Application(world, topic, !compacted && random.nextBoolean()));
         applications.getLast().start(pick(List.of(300, 2_000)));
+        for (int count = random.nextInt(3); count > 0; count--) {
+            readers.add(new Reader(world, topic + "-reader-" + count, topic));
+            readers.getLast().start(world.old);
+        }
+    }
+
+    /** A forgotten instance of some commits on the old cluster afterwards. */
+    private void moveSomeReaders() {
+        for (Reader reader : readers) {
+            if (!reader.hasReceipt() && world.nextApis.find(reader.topic, 0) != null && random.nextBoolean()) {
+                world.simulated.scheduler().after(random.nextInt(8_000), reader::stop);
+                repeat(Selection.NONE, List.of(reader.group));
+                require(reader.hasReceipt(), () -> reader.group + " has not moved");
+                world.simulated.sleep(random.nextInt(20_000));
+                reach(Reached.READER_BEFORE_ITS_TOPIC, reader.received > 0);
+                if (random.nextInt(3) == 0) {
+                    reader.commitOnOldCluster();
+                }
+            }
+        }
     }
 
     private void strikeHazard(Application application) {
@@ -150,10 +182,12 @@ final class MoveSwarm {
                 world.old.produce(log, 2);
                 log.trim(Math.min(log.end, log.firstUnstable));
             }
-            case ABANDONMENT ->
+            case ABANDONMENT -> {
+                abandonedTopic = topic;
                 attempt(only(List.of(topic)), true, false, Option.ABANDON, Option.YES)
                         .filter(outcome -> outcome.state() == State.ABANDONED)
                         .ifPresent(outcome -> reached.accept(Reached.ABANDONED));
+            }
         }
     }
 
@@ -176,6 +210,20 @@ final class MoveSwarm {
                 }
             });
         }
+        for (Reader reader : readers) {
+            world.simulated.scheduler().after(random.nextInt(8_000), () -> {
+                if (topics.contains(reader.topic) && reader.runsOn(world.old)) {
+                    reader.stop();
+                }
+            });
+        }
+        repeat(selection, List.of());
+        require(world.audit.moved.containsAll(topics), () -> "Only " + world.audit.moved + " have moved");
+        reach(Reached.FINISHED_BESIDE_FOLLOWER, world.isFollowed());
+    }
+
+    /** Until the finish succeeds. */
+    private void repeat(Selection selection, List<String> groups) {
         int faulty = random.nextInt(3);
         Optional<Outcome> last = Optional.empty();
         for (int count = 0; last.filter(MoveSwarm::isComplete).isEmpty(); count++) {
@@ -183,11 +231,10 @@ final class MoveSwarm {
             require(count < COMMANDS_MAX, () -> "The remedies lead to no receipt: " + failed);
             boolean forces = last.filter(this::followRemedies).isPresent();
             last = forces
-                    ? attempt(selection, count < faulty, true, Option.FINISH, Option.FORCE)
-                    : attempt(selection, count < faulty, true, Option.FINISH);
+                    ? attempt(selection, groups, count < faulty, true, Option.FINISH, Option.FORCE)
+                    : attempt(selection, groups, count < faulty, true, Option.FINISH);
             last.ifPresent(this::switchOver);
         }
-        require(world.audit.moved.containsAll(topics), () -> "Only " + world.audit.moved + " have moved");
     }
 
     private static boolean isComplete(Outcome outcome) {
@@ -208,6 +255,9 @@ final class MoveSwarm {
                 world.simulated.scheduler().after(random.nextInt(pick(List.of(1, 30_000))), application::switchOver);
             }
         }
+        readers.stream()
+                .filter(reader -> reader.hasReceipt() && !reader.runsOn(world.next))
+                .forEach(reader -> reader.start(world.next));
         Map.of(
                         Code.SOURCE_CHANGED, Reached.LATE_RECORDS_ACCEPTED,
                         Code.OFFSETS_DIFFER, Reached.OTHER_OFFSETS_ACCEPTED,
@@ -233,10 +283,26 @@ final class MoveSwarm {
                     startOver(error.topic());
                 }
                 case ABANDON -> require(false, Invariant.NO_NEEDLESS_FAILURE, error::toString);
-                case NONE -> forces |= error.is(Code.SOURCE_CHANGED);
+                case FINISH_GROUP -> moveAgain(error.group());
+                case NONE -> {
+                    forces |= error.is(Code.SOURCE_CHANGED);
+                    // A group cannot move to a topic that was abandoned.
+                    if (error.is(Code.APPLICATION_SPLIT) || error.is(Code.NO_GROUP)) {
+                        require(abandonedTopic != null, Invariant.NO_NEEDLESS_FAILURE, error::toString);
+                        startOver(abandonedTopic);
+                    }
+                }
             }
         }
         return forces;
+    }
+
+    private void moveAgain(String group) {
+        Optional<Outcome> outcome = attempt(Selection.NONE, List.of(group), random.nextBoolean(), true, Option.FINISH);
+        if (outcome.filter(refused -> has(refused, Code.GROUP_ON_BOTH)).isPresent()) {
+            attempt(Selection.NONE, List.of(group), false, true, Option.FINISH, Option.FORCE);
+            reached.accept(Reached.GROUP_ON_BOTH_ACCEPTED);
+        }
     }
 
     /** The operator tries it without saving anything first. */
@@ -254,10 +320,20 @@ final class MoveSwarm {
                 outcome.filter(ended -> ended.state() == State.CAUGHT_UP).isPresent());
     }
 
-    /** Empty if the command was killed. */
     private Optional<Outcome> attempt(Selection selection, boolean faulty, boolean finishes, Option... options) {
-        boolean prompts = selection.equals(Selection.NONE) && options.length == 1 && random.nextInt(4) == 0;
-        MoveWorld.Command command = world.start(selection, MoveWorld.TIMEOUT_MS, prompts ? new Option[0] : options);
+        return attempt(selection, List.of(), faulty, finishes, options);
+    }
+
+    /** Empty if the command was killed. A supervisor first restarts the process that follows. */
+    private Optional<Outcome> attempt(
+            Selection selection, List<String> groups, boolean faulty, boolean finishes, Option... options) {
+        if (follows && accepted && !world.isFollowed()) {
+            world.follow();
+        }
+        boolean prompts =
+                selection.equals(Selection.NONE) && groups.isEmpty() && options.length == 1 && random.nextInt(4) == 0;
+        MoveWorld.Command command =
+                world.start(selection, groups, MoveWorld.TIMEOUT_MS, prompts ? new Option[0] : options);
         if (prompts) {
             command.reply = new CompletableFuture<>();
             world.simulated.scheduler().after(random.nextInt(10_000), () -> command.reply.complete(true));
@@ -266,7 +342,7 @@ final class MoveSwarm {
                 Stream.generate(() -> pick(kinds))
                         .limit(faulty ? random.nextInt(1, 4) : 0)
                         .toList(),
-                finishes && random.nextInt(4) > 0);
+                finishes && groups.isEmpty() && random.nextInt(4) > 0);
         Optional<Outcome> outcome = command.await();
         faults.end();
         boolean finished =

@@ -94,6 +94,48 @@ class MoveTest {
     }
 
     @Test
+    void aRepeatedFinishGivesNoReceiptForATopicThatTheTargetHasLost() {
+        simulate(world -> {
+            world.create("other", 1);
+            moved(world);
+            world.next.delete(TOPIC);
+
+            assertThat(errors(world.run(List.of(TOPIC), FINISH))).containsExactly("PUSH_TARGET_REPLACED");
+            assertThat(finished(world.run(FINISH)).topics()).containsExactly("other");
+            world.next.create(TOPIC, 2);
+            assertThat(errors(world.run(List.of(TOPIC), FINISH))).containsExactly("PUSH_TARGET_REPLACED");
+            finished(world.run(List.of(TOPIC), START_OVER, YES, FINISH));
+        });
+    }
+
+    @Test
+    void allRecordsOfASourceTopicThatWasRecreatedAfterTheFinishAreLate() {
+        simulate(world -> {
+            moved(world);
+            world.old.delete(TOPIC);
+            finished(world.run(FINISH));
+            world.old.create(TOPIC, 2);
+            world.old.log(TOPIC, 0).appendBatch(1, 10);
+
+            assertThat(errors(world.run(FINISH))).containsExactly("SOURCE_CHANGED");
+            assertThat(world.command.events).doesNotContain(Event.REOPENED);
+        });
+    }
+
+    @Test
+    void aRepeatedFinishFindsAGroupThatHasCommittedOnTheSourceSince() {
+        simulate(world -> {
+            moved(world);
+            world.old.groups.commit(TOPIC, TOPIC, 0, 2, -1);
+
+            assertThat(errors(world.run(FINISH))).containsExactly("GROUP_ON_BOTH");
+            finished(world.moveGroup(TOPIC, List.of()));
+            finished(world.run(FINISH));
+            assertThat(MoveWorld.offset(world.next, TOPIC, TOPIC, 0)).isEqualTo(2);
+        });
+    }
+
+    @Test
     void lateRecordsAreNotCopiedIntoATopicThatIsInUse() {
         simulate(world -> {
             moved(world);

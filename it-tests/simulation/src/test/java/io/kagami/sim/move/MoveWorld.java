@@ -3,15 +3,18 @@ package io.kagami.sim.move;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.BrokerAccess;
+import io.kagami.broker.mirror.ports.CoordinatorRecords;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.offsets.GroupPosition;
 import io.kagami.mirror.move.EmbeddedNode;
 import io.kagami.mirror.move.Move;
+import io.kagami.mirror.move.MoveProcess;
 import io.kagami.protocol.JsonText;
 import io.kagami.protocol.move.Backlog;
 import io.kagami.protocol.move.Finding;
 import io.kagami.protocol.move.MoveRequest;
 import io.kagami.protocol.move.MoveRequest.Option;
+import io.kagami.protocol.move.MoveStatus;
 import io.kagami.protocol.move.MoveView;
 import io.kagami.protocol.move.MoveView.Event;
 import io.kagami.protocol.move.MoveView.Question;
@@ -23,6 +26,7 @@ import io.kagami.sim.Seeds;
 import io.kagami.sim.disk.SimFileSystem;
 import io.kagami.sim.source.Source;
 import io.kagami.sim.source.Target;
+import io.kagami.sim.source.Transactions;
 import io.kagami.sim.source.WriteFault;
 import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.Machine;
@@ -48,7 +52,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 
 /**
  * Two models of Kafka, and the machine on which an operator runs {@code kagami move}. Each command is a process of its own with the shipped engine and
- * node. Only the parsing of the options and the screen are left out.
+ * node. Only the parsing of the options, the screen and its socket are left out.
  */
 final class MoveWorld {
     static final long TIMEOUT_MS = 600_000;
@@ -62,6 +66,7 @@ final class MoveWorld {
     final Source next;
     final Target oldApis;
     final Target nextApis;
+    final Transactions transactions;
     final Machine machine;
     final MoveAudit audit;
 
@@ -71,10 +76,17 @@ final class MoveWorld {
     /** The latest one, which may have ended. */
     Command command;
 
-    /** One process of {@code kagami move}. */
+    /** The latest one with {@code --follow}, which may have ended. */
+    Command follower;
+
+    /** That of each command's {@code --rate}, or null. */
+    Long rate;
+
+    /** One {@code kagami move}. It has a process of its own, unless one follows. */
     final class Command implements MoveView {
         final Set<Option> options;
-        final MachineProcess process = machine.newProcess("move");
+        final MachineProcess process;
+        final List<Finding> warnings = new ArrayList<>();
         final List<Event> events = new ArrayList<>();
 
         /** Completing it types the word at the prompt. Null without a terminal. */
@@ -88,24 +100,49 @@ final class MoveWorld {
 
         boolean caughtUp;
 
-        private final Move move = new Move(this::startNode);
+        private final Move move;
+        private final boolean joins;
+        private boolean cancelled;
+        private boolean ended;
         private Outcome outcome;
 
-        private Command(Set<Option> options, Selection selection, long timeoutMs) {
+        private Command(Set<Option> options, Selection selection, List<String> groups, long timeoutMs) {
             this.options = options;
-            simulated.note("operator", "runs move " + options + " " + selection);
+            this.joins = isFollowed() && !options.contains(Option.FOLLOW) && !options.contains(Option.DRY_RUN);
+            this.process = joins ? follower.process : machine.newProcess("move");
+            this.move = joins ? follower.move : new Move(this::startNode, new CoordinatorRecords());
+            simulated.note("operator", "runs move " + options + " " + selection + " " + groups);
             audit.onCommand();
-            process.spawn("main", () -> {
-                Outcome ended = move.run(
-                        new MoveRequest(process.path(DIR), client(old), client(next), selection, options, timeoutMs),
-                        this);
-                if (process.alive()) {
-                    simulated.note("operator", "gets " + ended.state() + " " + ended.errors() + " " + ended.warnings());
-                    outcome = ended;
-                    audit.onOutcome(ended, options);
+            process.spawn(joins ? "move-command" : "main", () -> {
+                MoveRequest request = new MoveRequest(
+                        process.path(DIR),
+                        client(old),
+                        client(next),
+                        selection,
+                        groups,
+                        options,
+                        new MoveRequest.Settings(timeoutMs, rate, null));
+                Outcome result = joins ? move.join(request, this, () -> cancelled) : move.run(request, this);
+                if (process.alive() && !cancelled) {
+                    simulated.note(
+                            "operator", "gets " + result.state() + " " + result.errors() + " " + result.warnings());
+                    outcome = result;
+                    audit.onOutcome(result, options);
+                }
+                ended = joins;
+                if (!joins) {
                     simulated.scheduler().after(0, process::kill);
                 }
             });
+        }
+
+        /** What its metrics show. */
+        MoveProcess.Reading reading() {
+            return move.reading().orElseThrow();
+        }
+
+        boolean hasEnded() {
+            return ended || !process.alive();
         }
 
         private EmbeddedNode.Running startNode(Map<String, String> configs, Path log, Consumer<String> onFatal)
@@ -118,6 +155,10 @@ final class MoveWorld {
 
         /** As Ctrl-C. */
         void interrupt() {
+            if (joins) {
+                cancelled = true;
+                return;
+            }
             process.spawn("end-move", () -> {
                 move.interrupt();
                 process.kill();
@@ -126,7 +167,7 @@ final class MoveWorld {
 
         /** Empty if the process was killed first. */
         Optional<Outcome> await() {
-            simulated.await(3 * TIMEOUT_MS, () -> !process.alive(), () -> "The command does not end");
+            simulated.await(3 * TIMEOUT_MS, this::hasEnded, () -> "The command does not end");
             return Optional.ofNullable(outcome);
         }
 
@@ -168,6 +209,11 @@ final class MoveWorld {
         }
 
         @Override
+        public void following(MoveStatus status) {
+            caughtUp = true;
+        }
+
+        @Override
         public void awaiting(Users users) {
             caughtUp = true;
         }
@@ -178,8 +224,9 @@ final class MoveWorld {
         }
 
         @Override
-        public void warn(List<Finding> warnings) {
-            warnings.forEach(warning -> simulated.note("move", "warns of " + warning));
+        public void warn(List<Finding> found) {
+            warnings.addAll(found);
+            found.forEach(warning -> simulated.note("move", "warns of " + warning));
         }
 
         @Override
@@ -196,6 +243,7 @@ final class MoveWorld {
         this.next = old.newCluster("next-cluster");
         this.oldApis = new Target(old);
         this.nextApis = new Target(next);
+        this.transactions = new Transactions(old);
         this.machine = simulated.newMachine("operator", DISK);
         this.audit = new MoveAudit(this);
         next.versionsMax.putAll(Map.of(ApiKeys.HEARTBEAT, 4, ApiKeys.CREATE_ACLS, 3, ApiKeys.DESCRIBE_CLUSTER, 1));
@@ -242,8 +290,31 @@ final class MoveWorld {
 
     /** Does not wait. */
     Command start(Selection selection, long timeoutMs, Option... options) {
-        command = new Command(Set.of(options), selection, timeoutMs);
+        return start(selection, List.of(), timeoutMs, options);
+    }
+
+    Command start(Selection selection, List<String> groups, long timeoutMs, Option... options) {
+        command = new Command(Set.of(options), selection, groups, timeoutMs);
         return command;
+    }
+
+    boolean isFollowed() {
+        return follower != null && !follower.hasEnded() && follower.events.contains(Event.FOLLOWING);
+    }
+
+    /** Follows all topics, and waits until other commands can join. */
+    void follow() {
+        follower = start(new Selection(List.of("all"), List.of()), TIMEOUT_MS, Option.YES, Option.FOLLOW);
+        simulated.await(TIMEOUT_MS, () -> isFollowed() || follower.hasEnded(), () -> "The move does not follow");
+    }
+
+    /** Runs {@code --finish --groups}, with these topics if there are any. */
+    Outcome moveGroup(String group, List<String> topics, Option... more) {
+        Option[] options =
+                Stream.concat(Stream.of(Option.FINISH), Stream.of(more)).toArray(Option[]::new);
+        return start(new Selection(topics, List.of()), List.of(group), TIMEOUT_MS, options)
+                .await()
+                .orElseThrow();
     }
 
     Command start(Option... options) {

@@ -1,6 +1,7 @@
 package io.kagami.mirror.move.core;
 
 import io.kagami.protocol.move.Finding;
+import io.kagami.protocol.move.MoveStatus;
 import io.kagami.protocol.move.Outcome.State;
 import io.kagami.protocol.move.Users;
 import java.util.List;
@@ -10,8 +11,13 @@ import java.util.Objects;
  * How a command ends.
  *
  * @param topics those that the state applies to
+ * @param status null unless the command has asked for it
  */
-public record End(State state, List<String> topics, Users users, List<Finding> errors) {
+public record End(State state, List<String> topics, Users users, List<Finding> errors, MoveStatus status) {
+    public End(State state, List<String> topics, Users users, List<Finding> errors) {
+        this(state, topics, users, errors, null);
+    }
+
     public static End of(State state, List<String> topics) {
         return new End(state, topics, Users.NONE, List.of());
     }

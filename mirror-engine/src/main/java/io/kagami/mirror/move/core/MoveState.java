@@ -31,6 +31,8 @@ public record MoveState(MoveRequest request, Step step, long pauseMs, Round roun
     public enum Step {
         /** Checks that the clusters differ, and are those of the directory. */
         IDENTIFY,
+        /** Reads where the topics and the applications are, and changes nothing. */
+        REPORT,
         /** Ends the copy of some topics, and restores their configs on the target. */
         ABANDON,
         /** Stores the operator's decision to delete the target's copies. */
@@ -41,6 +43,8 @@ public record MoveState(MoveRequest request, Step step, long pauseMs, Round roun
         PREPARE,
         /** Admits new topics, and reads how far the copy is. */
         COPY,
+        /** Ends each round of {@code --follow}: looks for late writes and commits, and keeps the figures for the metrics. */
+        WATCH,
         /** Shows who uses the source, until the operator asks for the finish. */
         AWAIT_OPERATOR,
         /** Refuses a finish that would lose records or split an application, and looks for producers and groups. */
@@ -55,7 +59,9 @@ public record MoveState(MoveRequest request, Step step, long pauseMs, Round roun
         FIND_LATE_RECORDS,
         /** Takes the topics with late records back into the copy. */
         REOPEN,
-        /** Compares the clusters with the receipts, and stores the topics as finished. Only now may their applications switch. */
+        /** Sets the offsets of the groups that move by themselves, and reads the source's groups again. */
+        MOVE_GROUPS,
+        /** Compares the clusters with the receipts, and stores the topics and groups as moved. Only now may their applications switch. */
         CONFIRM,
         /** Before the command fails, returns the reopened topics to their receipts and configs. */
         GIVE_UP,
@@ -112,21 +118,30 @@ public record MoveState(MoveRequest request, Step step, long pauseMs, Round roun
      * What {@link Step#COPY} has found.
      *
      * @param active the wanted topics that have neither failed nor been handed over
-     * @param failures of the wanted topics
+     * @param hasGroups whether the command answers for groups that move by themselves
+     * @param failures of the wanted topics, and of those that the named groups read
      * @param delays why active topics have not caught up
      * @param advancedAtMs when the target last made progress
      */
     public record Copied(
             List<String> wanted,
             List<String> active,
+            boolean hasGroups,
             boolean caughtUp,
             List<Finding> failures,
             List<Finding> delays,
             long advancedAtMs,
             long remainingMs) {}
 
-    /** @param drained whether the buffer has the present group offsets and configs */
-    public record Applications(List<Finding> refusals, Users users, boolean drained) {}
+    /**
+     * @param delays why stopped groups cannot move by themselves yet
+     * @param drained whether the buffer has the present group offsets and configs
+     */
+    public record Applications(List<Finding> refusals, Users users, List<Finding> delays, boolean drained) {
+        public static Applications refused(List<Finding> refusals) {
+            return new Applications(refusals, Users.NONE, List.of(), false);
+        }
+    }
 
     /** @param idle the topics with late records whose producers have stopped again */
     public record Late(boolean any, List<String> idle) {}
@@ -151,6 +166,8 @@ public record MoveState(MoveRequest request, Step step, long pauseMs, Round roun
     public MoveState afterIdentification(Optional<Finding> refusal) {
         if (refusal.isPresent()) {
             return endWith(End.refused(List.of(), List.of(refusal.get())));
+        } else if (request.has(Option.STATUS)) {
+            return to(Step.REPORT);
         } else if (request.has(Option.ABANDON)) {
             return to(Step.ABANDON);
         }
@@ -173,14 +190,17 @@ public record MoveState(MoveRequest request, Step step, long pauseMs, Round roun
     /** @param mayPrompt whether the operator can ask for the finish of the other topics while some have failed */
     public MoveState afterCopy(Copied copied, boolean mayPrompt, long nowMs) {
         MoveState seen = with(new Round(round.beganMs, copied.wanted, copied.active, copied.remainingMs));
-        if (!copied.caughtUp) {
+        if (request.has(Option.FOLLOW)) {
+            return seen.to(Step.WATCH);
+        } else if (!copied.caughtUp) {
             return isOverdue(Math.max(copied.advancedAtMs, waits.caughtUpAtMs), nowMs)
                     ? seen.fail(End.failed(stall(copied.failures, copied.delays)))
                     : seen.again(nowMs);
         } else if (!copied.failures.isEmpty() && (waits.finishing || copied.active.isEmpty() || !mayPrompt)) {
             return seen.fail(End.failed(copied.failures));
         } else if (copied.active.isEmpty()) {
-            return seen.to(Step.FIND_LATE_RECORDS);
+            return seen.with(waits.caughtUpAt(nowMs))
+                    .to(copied.hasGroups ? Step.AWAIT_APPLICATIONS : Step.FIND_LATE_RECORDS);
         }
         return seen.with(waits.caughtUpAt(nowMs)).to(waits.finishing ? Step.AWAIT_APPLICATIONS : Step.AWAIT_OPERATOR);
     }
@@ -196,8 +216,10 @@ public record MoveState(MoveRequest request, Step step, long pauseMs, Round roun
     public MoveState afterApplications(Applications found, long nowMs) {
         if (!found.refusals.isEmpty()) {
             return fail(End.failed(found.refusals));
-        } else if (!found.users.isEmpty()) {
-            return keepWaiting(found.users, List.of(), nowMs);
+        } else if (!found.users.isEmpty() || !found.delays.isEmpty()) {
+            return keepWaiting(found.users, found.delays, nowMs);
+        } else if (round.next.isEmpty()) {
+            return with(waits.forApplications(nowMs, List.of())).to(Step.FIND_LATE_RECORDS);
         }
         return with(waits.forApplications(nowMs, List.of())).to(found.drained ? Step.PROVE_IDLE : Step.DRAIN);
     }
@@ -224,12 +246,19 @@ public record MoveState(MoveRequest request, Step step, long pauseMs, Round roun
     /** A topic keeps its receipt and its configs until its forgotten producer has stopped, so it is open only for a moment. */
     public MoveState afterSearch(Late late, long nowMs) {
         if (!late.any) {
-            return to(Step.CONFIRM);
+            return to(Step.MOVE_GROUPS);
         } else if (!late.idle.isEmpty()) {
             return with(round.on(late.idle)).to(Step.REOPEN);
         }
         MoveState waiting = with(waits.forApplications(nowMs, List.of()));
-        return isOverdue(waiting.waits.applicationsSinceMs, nowMs) ? waiting.to(Step.CONFIRM) : waiting.again(nowMs);
+        return isOverdue(waiting.waits.applicationsSinceMs, nowMs)
+                ? waiting.to(Step.MOVE_GROUPS)
+                : waiting.again(nowMs);
+    }
+
+    /** @param moved false if a group has used either cluster again, which the next round shows */
+    public MoveState afterGroups(boolean moved, long nowMs) {
+        return moved ? to(Step.CONFIRM) : keepWaiting(Users.NONE, List.of(), nowMs);
     }
 
     /** @param ended empty if the source has got another topic meanwhile, which must move too */
@@ -249,7 +278,7 @@ public record MoveState(MoveRequest request, Step step, long pauseMs, Round roun
             return Optional.empty();
         }
         return Optional.of(
-                isOverdue(waits.respondedAtMs, nowMs)
+                isOverdue(waits.respondedAtMs, nowMs) && !request.has(Option.FOLLOW)
                         ? endWith(End.failed(List.of(Code.NO_PROGRESS.of(null, reason))))
                         : nextRound(pauseAfterRound(nowMs), nowMs));
     }
@@ -261,6 +290,11 @@ public record MoveState(MoveRequest request, Step step, long pauseMs, Round roun
 
     public MoveState endWith(End result) {
         return new MoveState(request, Step.END, 0, round, waits, result);
+    }
+
+    /** Whether other commands of the process may run before the next step. */
+    public boolean endsTurn() {
+        return step == Step.COPY || step == Step.END;
     }
 
     /** Whether a finish has passed its refusals once, and now waits for a silence. */

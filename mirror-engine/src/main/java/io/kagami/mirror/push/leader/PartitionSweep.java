@@ -146,7 +146,7 @@ final class PartitionSweep implements CleanedRange.Target {
         FinalConfigs last = context.configs(id.topic(), push).last();
         long lagMs = last.compactionLagMs();
         long nowMs = context.flow().loop().nowMs();
-        return !PushConfigs.toleratesSweep(last, push.isAllPushed()) || (lagMs > 0 && marked)
+        return !PushConfigs.toleratesSweep(last, push.isAllPushed()) || (lagMs > 0 && marked) || context.hasReaders(id)
                 ? now -> markers
                 : now -> new Filling(
                         markers.limit(),

@@ -203,4 +203,9 @@ final class PushContext {
         comparer.trim();
         shares.clear();
     }
+
+    /** Whether consumers read the partition on the target. */
+    boolean hasReaders(MirrorPartition id) {
+        return mirror.config().readOnTarget().matches(id.topic());
+    }
 }

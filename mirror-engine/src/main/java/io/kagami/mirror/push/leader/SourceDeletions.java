@@ -52,7 +52,9 @@ final class SourceDeletions {
     /** Raises the offset at which the target must start. The first time, an empty deletion shows whether the principal may do that. */
     CompletableFuture<PushProgress> follow(TargetLog target, PushProgress progress) {
         LeaderLog local = context.log(id);
-        PushProgress raised = progress.filledTo(local.deletedOffset());
+        // Beyond its end, the target would be advanced with empty records, which its readers would get.
+        PushProgress raised = progress.filledTo(
+                context.hasReaders(id) ? Math.min(local.deletedOffset(), target.endOffset()) : local.deletedOffset());
         if (!isBehind(local, progress)) {
             return completedFuture(progress);
         } else if (permitted || target.startOffset() >= local.deletedOffset()) {

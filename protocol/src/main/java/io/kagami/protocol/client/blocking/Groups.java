@@ -127,13 +127,20 @@ public final class Groups {
 
     /** Committed offsets of a group that is not a share group. */
     public Map<TopicPartition, Long> committed(String group) {
+        Map<TopicPartition, Long> offsets = new HashMap<>();
+        commits(group).forEach((partition, commit) -> offsets.put(partition, commit.offset()));
+        return offsets;
+    }
+
+    /** As {@link #committed}, with the leader epochs and the metadata. */
+    public Map<TopicPartition, Offset> commits(String group) {
         Node coordinator = wire.coordinator(GROUP_KEY, group);
         Result<List<Fetched>> result = wire.call(coordinator.id(), GroupOffsetCalls.fetch(group, null, false))
                 .get(group);
-        Map<TopicPartition, Long> offsets = new HashMap<>();
+        Map<TopicPartition, Offset> offsets = new HashMap<>();
         for (Fetched row : wire.value(result, "Cannot read the offsets of group " + Printable.of(group))) {
             if (row.result().ok()) {
-                offsets.put(row.partition(), row.result().value().offset());
+                offsets.put(row.partition(), row.result().value());
             }
         }
         return offsets;
@@ -174,13 +181,18 @@ public final class Groups {
     public Map<TopicPartition, Result<Void>> commit(String group, boolean share, Map<TopicPartition, Long> offsets) {
         Map<TopicPartition, Offset> rows = new HashMap<>();
         offsets.forEach((partition, offset) -> rows.put(partition, new Offset(offset, -1, "")));
+        return share ? send(group, ShareGroupCalls.alter(group, offsets)) : commit(group, rows);
+    }
+
+    /** The same with metadata, for a group that is not a share group. */
+    public Map<TopicPartition, Result<Void>> commit(String group, Map<TopicPartition, Offset> offsets) {
+        return send(group, GroupOffsetCalls.commit(group, offsets));
+    }
+
+    private Map<TopicPartition, Result<Void>> send(String group, Call<Map<TopicPartition, Result<Void>>> commit) {
         Map<TopicPartition, Result<Void>> results;
         try {
-            results = onCoordinator(
-                    group,
-                    node -> wire.call(
-                            node,
-                            share ? ShareGroupCalls.alter(group, offsets) : GroupOffsetCalls.commit(group, rows)));
+            results = onCoordinator(group, node -> wire.call(node, commit));
         } catch (Unanswered e) {
             throw new Unanswered(
                     e.getMessage()

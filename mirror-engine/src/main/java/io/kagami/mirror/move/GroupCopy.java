@@ -1,0 +1,109 @@
+package io.kagami.mirror.move;
+
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.client.admin.ConfigCalls;
+import io.kagami.protocol.client.admin.ConfigEntry;
+import io.kagami.protocol.client.admin.GroupOffsetCalls.Offset;
+import io.kagami.protocol.client.admin.Result;
+import io.kagami.protocol.client.blocking.Groups;
+import io.kagami.protocol.client.blocking.Offsets;
+import io.kagami.protocol.client.blocking.Wire;
+import io.kagami.protocol.status.StatusCode;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.protocol.ApiKeys;
+
+/** Gives the target the offsets and configs of one group that moves by itself. */
+record GroupCopy(MoveContext move, String name, boolean share) {
+    void set(GroupPlace place) {
+        copyConfigs();
+        Wire wire = move.target().wire();
+        Groups groups = new Groups(wire);
+        (share ? groups.commit(name, true, withUnstarted(place)) : groups.commit(name, withMetadata(place.source())))
+                .forEach((partition, result) -> wire.value(
+                        result, "Cannot set the offset of group " + Printable.of(name) + " in " + partition));
+    }
+
+    /** Kafka would start a share group at the end of a partition for which it has no offset. */
+    private Map<TopicPartition, Long> withUnstarted(GroupPlace place) {
+        Map<TopicPartition, Long> offsets = new HashMap<>(place.source());
+        Set<String> topics =
+                offsets.keySet().stream().map(TopicPartition::topic).collect(Collectors.toSet());
+        Offsets.leaders(move.target().existing(topics)).keySet().stream()
+                .filter(partition -> !place.target().containsKey(partition))
+                .forEach(partition -> offsets.putIfAbsent(partition, 0L));
+        return offsets;
+    }
+
+    /** Kafka Streams keeps its stream time there. The leader epochs of the source mean nothing on the target. */
+    private Map<TopicPartition, Offset> withMetadata(Map<TopicPartition, Long> offsets) {
+        Map<TopicPartition, Offset> onSource = new Groups(move.source().wire()).commits(name);
+        Map<TopicPartition, Offset> rows = new HashMap<>();
+        offsets.forEach((partition, offset) -> rows.put(
+                partition,
+                new Offset(
+                        offset,
+                        -1,
+                        onSource.containsKey(partition)
+                                ? onSource.get(partition).metadata()
+                                : "")));
+        return rows;
+    }
+
+    /** An override on the target stays. A group runs without its configs, so a failure is only reported. */
+    private void copyConfigs() {
+        Map<String, String> missing = overrides(move.source());
+        if (missing.isEmpty()) {
+            return;
+        }
+        Side target = move.target();
+        Map<String, String> onTarget = overrides(target);
+        missing.entrySet().removeAll(onTarget.entrySet());
+        Map<String, String> settable = new TreeMap<>(missing);
+        settable.keySet().removeAll(onTarget.keySet());
+        if (!settable.isEmpty()
+                && hasGroupConfigs(target)
+                && target.wire()
+                        .call(
+                                target.anyBroker(),
+                                ConfigCalls.alter(ConfigCalls.GROUP, name, settable, List.of(), false))
+                        .ok()) {
+            missing.keySet().removeAll(settable.keySet());
+        }
+        if (!missing.isEmpty()) {
+            move.warn(List.of(Findings.of(
+                    null,
+                    StatusCode.HANDOVER_GROUP_CONFIGS.of(
+                            "groups", Printable.of(name) + " (" + Printable.text(missing.toString()) + ")"))));
+        }
+    }
+
+    /** None if the principal may not describe them, which is optional. */
+    private Map<String, String> overrides(Side side) {
+        Map<String, String> overrides = new TreeMap<>();
+        if (hasGroupConfigs(side)) {
+            Result<List<ConfigEntry>> configs = side.wire()
+                    .call(side.anyBroker(), ConfigCalls.describe(ConfigCalls.GROUP, List.of(name), null))
+                    .get(name);
+            if (configs.ok()) {
+                configs.value().stream()
+                        .filter(config -> config.source() == ConfigEntry.GROUP_OVERRIDE && config.value() != null)
+                        .forEach(config -> overrides.put(config.name(), config.value()));
+            }
+        }
+        return overrides;
+    }
+
+    /** They came with Kafka 4.0. An earlier broker logs an error for each request for them. */
+    private static boolean hasGroupConfigs(Side side) {
+        return side.wire()
+                        .version(side.anyBroker(), ApiKeys.CONSUMER_GROUP_HEARTBEAT.id)
+                        .orElse(0)
+                >= 1;
+    }
+}

@@ -1,0 +1,111 @@
+package io.kagami.mirror.move;
+
+import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.move.Finding;
+import io.kagami.protocol.move.MoveStatus;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+
+/**
+ * What the commands of one process share. Beside {@code --follow}, there can be several. They take turns, and only the one whose turn it is may use the
+ * stored move and the node. A turn lasts for a round, so a command that waits for its applications holds back no other.
+ */
+public final class MoveProcess {
+    /**
+     * What {@code --follow} has last found.
+     *
+     * @param ofCopy those of the problems that only its node knows
+     */
+    public record Reading(MoveStatus status, List<Finding> problems, List<Finding> ofCopy, long atMs) {
+        public long ageMs() {
+            return Pauses.nowMs() - atMs;
+        }
+    }
+
+    /** One command's place in the queue. Only its own thread uses it at a time. */
+    final class Turn implements AutoCloseable {
+        /** Completes when the turn ends. Null between two turns. */
+        private CompletableFuture<Void> held;
+
+        void take() {
+            if (held == null) {
+                held = new CompletableFuture<>();
+                lastTurn.getAndSet(held).join();
+            }
+            if (closed) {
+                throw new Refused("The process that follows the move has ended. Repeat the command.");
+            }
+        }
+
+        @Override
+        public void close() {
+            if (held != null) {
+                held.complete(null);
+                held = null;
+            }
+        }
+    }
+
+    private final MoveDirectory directory;
+    private final StoredMove stored;
+    private final BufferNode node;
+    private final AtomicReference<CompletableFuture<Void>> lastTurn =
+            new AtomicReference<>(CompletableFuture.completedFuture(null));
+    private volatile boolean closed;
+    private volatile boolean followed;
+
+    /** Null unless the process follows. */
+    private volatile Reading reading;
+
+    MoveProcess(MoveDirectory directory, StoredMove stored, BufferNode node) {
+        this.directory = directory;
+        this.stored = stored;
+        this.node = node;
+    }
+
+    MoveDirectory directory() {
+        return directory;
+    }
+
+    StoredMove stored() {
+        return stored;
+    }
+
+    BufferNode node() {
+        return node;
+    }
+
+    Turn newTurn() {
+        return new Turn();
+    }
+
+    /** From now on, further commands may join. The node belongs to the first command, so that must give it the clusters. */
+    void follow() {
+        node.relay();
+        followed = true;
+    }
+
+    boolean isFollowed() {
+        return followed;
+    }
+
+    Optional<Reading> reading() {
+        return Optional.ofNullable(reading);
+    }
+
+    void onReading(Reading latest) {
+        reading = latest;
+    }
+
+    boolean isClosed() {
+        return closed;
+    }
+
+    /** No command gets a further turn. */
+    void close() {
+        closed = true;
+        node.close();
+    }
+}
