@@ -12,6 +12,9 @@ import io.kagami.broker.config.BrokerConfig;
 import io.kagami.broker.config.BrokerConfig.HostPort;
 import io.kagami.broker.config.BrokerConfigReader;
 import io.kagami.broker.config.ListenerReader;
+import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.TopicImage;
+import io.kagami.broker.metadata.core.TopicRecord;
 import io.kagami.broker.mirror.ports.CoordinatorRecords;
 import io.kagami.broker.monitoring.metrics.MoveMonitor;
 import io.kagami.broker.network.BindFailure;
@@ -119,6 +122,15 @@ public final class InProcessMover implements Mover {
             @Override
             public CompletionStage<Body> serve(PrivateApi api, Body request) {
                 return broker.serve(api, request);
+            }
+
+            @Override
+            public CompletionStage<?> deleteTopic(String name) {
+                ClusterImage image = broker.cluster().image();
+                TopicImage topic = image.topics().get(name);
+                return broker.cluster()
+                        .propose(new TopicRecord.MirrorTopicDeleted(
+                                topic.mirror(), image.coordinatorTerm(topic.mirror()), topic.id(), topic.desiredIndex()));
             }
 
             @Override

@@ -121,6 +121,12 @@ public final class MoveCommand implements Callable<Integer> {
             description = "Copy at most this much per second, such as 200M, or unlimited. DIR remembers it.")
     private Long rate;
 
+    @Option(
+            names = "--start-position",
+            paramLabel = "FROM",
+            description = "Where the copy of the planned topics begins: earliest (default), latest, or a time such as 2025-01-31T08:00:00Z.")
+    private String startPosition;
+
     @Option(names = "--status", description = "Show where the topics and applications are, and the next step.")
     private boolean status;
 
@@ -369,7 +375,7 @@ public final class MoveCommand implements Callable<Integer> {
                 new Selection(topics.topics(), topics.exclude()),
                 groups(),
                 options,
-                new MoveRequest.Settings(timeout.toMillis(), rate, metricsListener));
+                new MoveRequest.Settings(timeout.toMillis(), rate, startPosition, metricsListener));
     }
 
     /** A stored client file is used only with its own servers, so that its credentials reach no other cluster. */

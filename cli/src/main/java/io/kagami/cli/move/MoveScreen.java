@@ -164,6 +164,12 @@ final class MoveScreen implements MoveView {
                             + Times.duration(Math.max(1_000, PlanSummary.unusedOffsetsMs(cost))) + " of that time and "
                             + Numbers.bytes(cost.writtenBytes() - cost.bytes()));
         }
+        if (!plan.directories().isEmpty()) {
+            answer.fact(
+                    "Split",
+                    "this is much for one process. " + plan.directories().size()
+                            + " directories can move side by side without splitting an application; --dry-run --json lists their topics");
+        }
         if (earlierTopics > 0) {
             answer.fact("Earlier", "the move has " + Numbers.of(earlierTopics, "topic") + " already");
         }

@@ -50,7 +50,7 @@ class MoveScreenTest {
             Selection.NONE,
             List.of(),
             Set.of(),
-            new MoveRequest.Settings(0, null, null));
+            new MoveRequest.Settings(0, null, null, null));
 
     private final StringWriter out = new StringWriter();
     private final StringWriter err = new StringWriter();
@@ -72,6 +72,7 @@ class MoveScreenTest {
                 500_000,
                 0,
                 PlanSummary.BYTES_PER_SECOND,
+                List.of(),
                 List.of());
     }
 

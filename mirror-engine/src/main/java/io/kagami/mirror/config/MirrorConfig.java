@@ -29,6 +29,7 @@ import org.apache.kafka.common.protocol.Errors;
  * @param offload {@code topics.offload}
  * @param readOnTarget {@code push.read.topics}
  * @param startPosition {@code topics.start.position}
+ * @param startOffsets {@code topics.start.offsets}
  * @param haltOnRetentionGap {@code retention.gap.policy} is {@code halt}
  * @param quarantine {@code bad.batch.policy} is {@code quarantine}
  * @param bytesPerSecond {@code throttle.rate}, or {@link ByteRate#UNLIMITED}
@@ -60,6 +61,7 @@ public record MirrorConfig(
         TopicSelector offload,
         TopicSelector readOnTarget,
         StartPosition startPosition,
+        Map<String, List<Long>> startOffsets,
         boolean haltOnRetentionGap,
         boolean quarantine,
         long bytesPerSecond,

@@ -19,6 +19,7 @@ import io.kagami.protocol.security.SecurityKeys;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -73,6 +74,7 @@ public final class MirrorConfigReader {
                 topics(patterns(MirrorKey.TOPICS_OFFLOAD), List.of()),
                 TopicSelector.of(patterns(MirrorKey.PUSH_READ_TOPICS), List.of()),
                 startPosition(),
+                startOffsets(),
                 either(MirrorKey.RETENTION_GAP, "continue", "halt"),
                 either(MirrorKey.BAD_BATCH, "halt", "quarantine"),
                 rate(),
@@ -221,6 +223,19 @@ public final class MirrorConfigReader {
             problem(MirrorKey.START_POSITION, e.getMessage());
             return StartPosition.EARLIEST;
         }
+    }
+
+    private Map<String, List<Long>> startOffsets() {
+        Map<String, List<Long>> offsets = new HashMap<>();
+        for (String entry : entries(text(MirrorKey.START_OFFSETS))) {
+            List<String> fields = List.of(entry.split(":", -1));
+            if (fields.size() > 1 && fields.stream().skip(1).allMatch(field -> field.matches("[0-9]{1,18}"))) {
+                offsets.put(fields.getFirst(), fields.stream().skip(1).map(Long::valueOf).toList());
+            } else {
+                problem(MirrorKey.START_OFFSETS, "must have entries such as orders:100:250, not \"" + entry + "\"");
+            }
+        }
+        return offsets;
     }
 
     private AclRules aclRules(MirrorKey key) {

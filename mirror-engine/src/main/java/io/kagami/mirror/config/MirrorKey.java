@@ -108,6 +108,11 @@ public enum MirrorKey {
             ConfigDef.Type.STRING,
             "Where the copy of a new mirror topic begins: earliest, latest, an ISO-8601 time or epoch milliseconds. "
                     + "Earlier records are not copied. A change does not affect existing topics."),
+    START_OFFSETS(
+            "topics.start.offsets",
+            "",
+            ConfigDef.Type.LIST,
+            "Replaces topics.start.position for single topics. Each entry has a topic and the first offset of each partition, such as orders:100:250."),
     PRIORITY_TOPICS(
             "priority.topics",
             "",

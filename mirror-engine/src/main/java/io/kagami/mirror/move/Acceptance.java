@@ -118,11 +118,14 @@ record Acceptance(MoveContext move, SourceReader source) {
         move.view().tell(Event.PLANNING, names);
         AclCopy.Mode aclMode = AclCopy.Mode.of(acls, request.has(Option.NO_ACLS), !names.isEmpty());
         GroupReader.Listing groups = source.observe(added);
-        Plan plan = move.planner().plan(added, groups, aclTopics, aclMode, true);
+        CopyStarts starts = CopyStarts.resolve(request.settings().startPosition(), move.source(), added, groups);
+        Plan plan = move.planner().plan(added, starts.offsets(), groups, aclTopics, aclMode, true);
+        plan.warnings().addAll(starts.warnings());
+        Applications applications = move.applications(groups);
         plan.refusals()
-                .addAll(move.applications(groups)
+                .addAll(applications
                         .split(names, move.staying(selection.excluded().or(stored.topics()::containsKey))));
-        move.show(plan);
+        move.show(plan, applications);
         move.warn(stored.topicsIn(Stage.COPYING).stream()
                 .filter(selected.negate())
                 .map(name -> Code.STILL_MOVING.of(

@@ -66,7 +66,7 @@ final class Admission {
                 stored.copiesAcls(),
                 move.request().has(Option.NO_ACLS),
                 !stored.topics().keySet().containsAll(present));
-        Plan plan = move.planner().plan(metadata, groups, present, aclMode, false);
+        Plan plan = move.planner().plan(metadata, Map.copyOf(stored.starts()), groups, present, aclMode, false);
         // The warnings about the whole move were printed with its plan.
         move.warn(plan.warnings().stream()
                 .filter(warning -> warning.topic() != null)

@@ -14,6 +14,9 @@ public interface EmbeddedNode {
         /** Serves a mirror request. */
         CompletionStage<Body> serve(PrivateApi api, Body request);
 
+        /** Deletes the node's copy of a topic that is mirrored and not pushed. */
+        CompletionStage<?> deleteTopic(String name);
+
         @Override
         void close();
     }

@@ -97,6 +97,8 @@ final class Finish {
             return MoveState.Applications.refused(List.of(Planner.deniedGroups(listing)));
         }
         List<Finding> refusals = new ArrayList<>(unacceptedGaps(active));
+        source.watch().dependentGroups().offsets(active)
+                .forEach((group, offsets) -> CopyStarts.unread(move.stored().starts(), group, offsets).ifPresent(refusals::add));
         if (first) {
             refusals.addAll(splits(wanted, listing));
         }

@@ -169,6 +169,7 @@ final class GroupSwitch {
                 case MOVABLE -> due.put(name, place);
             }
         }
+        due.forEach((name, place) -> CopyStarts.unread(stored.starts(), name, place.source()).ifPresent(refusals::add));
         SortedSet<String> read = topicsOf(due.keySet());
         read.retainAll(Set.copyOf(stored.topicsIn(Stage.COPYING)));
         refusals.addAll(gaps.apply(List.copyOf(read)));

@@ -64,6 +64,8 @@ final class MoveContext {
     /** Null unless the operator has been shown one. */
     private Plan plan;
 
+    private PlanSummary summary;
+
     MoveContext(
             MoveRequest request,
             Side source,
@@ -131,9 +133,10 @@ final class MoveContext {
         return Optional.ofNullable(plan);
     }
 
-    void show(Plan made) {
+    void show(Plan made, Applications applications) {
         plan = made;
-        view.plan(made.summary(), stored.topics().size());
+        summary = made.summary(applications.sets(made.forecast().topics().stream().map(SourceTopic::name).toList(), Applications.Application::topics));
+        view.plan(summary, stored.topics().size());
         warnings.addAll(made.warnings());
     }
 
@@ -262,10 +265,12 @@ final class MoveContext {
                         .putIfAbsent(
                                 topic.name(),
                                 new StoredMove.Topic(Stage.COPYING, bytesPerOffset, urgent.contains(topic.name())));
+                stored.starts().compute(topic.name(), (name, earlier) -> accepted.starts().get(name));
             }
         }
         accepted.warnings().stream()
-                .filter(warning -> warning.is(StatusCode.PUSH_CONFIG_DIFF) && admitted.contains(warning.topic()))
+                .filter(warning -> warning.topic() != null && admitted.contains(warning.topic()))
+.filter(warning -> warning.is(StatusCode.PUSH_CONFIG_DIFF) || (warning.is(Finding.Code.START_POSITION) && accepted.starts().containsKey(warning.topic())))
                 .forEach(diff -> stored.topics().computeIfPresent(diff.topic(), (name, topic) -> topic.withLoss(diff)));
         stored.pendingAcls().addAll(accepted.acls());
         define(selection, copiesAcls);
@@ -384,7 +389,7 @@ final class MoveContext {
     }
 
     Outcome outcome(End end) {
-        return outcome(end, plan().map(Plan::summary).orElse(null));
+        return outcome(end, summary);
     }
 
     private Outcome outcome(End end, PlanSummary shown) {

@@ -86,16 +86,18 @@ final class Planner {
 
     /**
      * @param metadata of the topics to plan
+     * @param starts see {@link CopyStarts}
      * @param aclTopics those whose ACLs are compared
      * @param whole whether one refusal ends the plan for all topics
      */
     Plan plan(
             ClusterMetadata metadata,
+            Map<String, List<Long>> starts,
             GroupReader.Listing listing,
             Collection<String> aclTopics,
             AclCopy.Mode aclMode,
             boolean whole) {
-        List<SourceTopic> topics = new TopicSurvey(source, refusals::add).read(metadata);
+        List<SourceTopic> topics = new TopicSurvey(source, refusals::add).read(metadata, starts);
         Set<String> names = metadata.topics().keySet();
         Set<String> groups = listing.within(names).keySet();
         checkSourceGroups(listing);
@@ -113,7 +115,7 @@ final class Planner {
             access.missingUsers().ifPresent(warnings::add);
         }
         if (refusals.isEmpty() || !whole) {
-            fetch(Plan.admitted(topics, refusals));
+            fetch(Plan.admitted(topics, refusals), starts);
             Set<String> buffered = awaitSmallTopics(topics);
             tryPush(topics, existing);
             Set<String> admitted = Set.copyOf(Plan.admitted(topics, refusals));
@@ -127,7 +129,7 @@ final class Planner {
         }
         Forecast forecast = new Forecast(topics, noFillers, Pauses.wallMs(), roundTripMs(), bytesPerSecond);
         warnings.addAll(forecast.warnings());
-        return new Plan(forecast, creations, existing.keySet(), groups, acls, refusals, warnings);
+        return new Plan(forecast, starts, creations, existing.keySet(), groups, acls, refusals, warnings);
     }
 
     private static void onShareGroups(List<SourceTopic> topics, GroupReader.Listing listing) {
@@ -233,18 +235,27 @@ final class Planner {
     }
 
     /** The node can plan the push only of a topic that it fetches. */
-    private void fetch(List<String> names) {
+    private void fetch(List<String> names, Map<String, List<Long>> starts) {
         if (names.isEmpty()) {
             return;
         }
         Relay node = relay.get();
         Map<String, Relay.Topic> before = node.topics();
+        // A plan that was not accepted may have left them, with other start offsets.
+        for (String name : names) {
+            Relay.Topic topic = before.getOrDefault(name, Relay.Topic.ABSENT);
+            if (topic.exists() && !topic.isPushed() && written.apply(name).equals(Written.UNKNOWN)
+                    && (topic.leavesOut() || starts.containsKey(name))) {
+                node.forget(name);
+                before.remove(name);
+            }
+        }
         List<String> absent =
                 names.stream().filter(name -> !before.containsKey(name)).toList();
         List<String> paused = names.stream()
                 .filter(name -> before.containsKey(name) && before.get(name).paused())
                 .toList();
-        List<Finding> failures = new ArrayList<>(Findings.failures(node.start(absent), absent));
+        List<Finding> failures = new ArrayList<>(Findings.failures(node.start(absent, starts), absent));
         failures.addAll(Findings.failures(node.resume(paused), paused));
         refusals.addAll(failures);
         Set<String> waiting = new TreeSet<>(names);

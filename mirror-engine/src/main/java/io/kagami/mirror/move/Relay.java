@@ -3,6 +3,7 @@ package io.kagami.mirror.move;
 import io.kagami.mirror.core.ByteRate;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicSelector;
+import io.kagami.protocol.Causes;
 import io.kagami.protocol.MirrorMessages.AlterClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.ApplyClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.ApplyClusterMirrorsResponse;
@@ -33,6 +34,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.CompletionException;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -57,6 +59,10 @@ final class Relay {
 
         boolean exists() {
             return !fetched.isEmpty();
+        }
+
+        boolean leavesOut() {
+            return fetched.stream().anyMatch(partition -> partition.leftOut() != null);
         }
 
         boolean isPushed() {
@@ -243,8 +249,26 @@ final class Relay {
         return topics;
     }
 
-    MirrorResponse start(Collection<String> topics) {
+    /** @param offsets by topic and partition, for those that are not copied whole */
+    MirrorResponse start(Collection<String> topics, Map<String, List<Long>> offsets) {
+        alter(
+                SOURCE,
+                Map.of(
+                        "topics.start.offsets",
+                        topics.stream()
+                                .filter(offsets::containsKey)
+                                .map(name -> offsets.get(name).stream().map(String::valueOf).collect(Collectors.joining(":", name + ":", "")))
+                                .collect(Collectors.joining(","))));
         return send(PrivateApi.START_MIRROR_TOPICS, SOURCE, topics, null);
+    }
+
+    /** Drops a topic that is not pushed, with its start offsets. */
+    void forget(String topic) {
+        try {
+            node.deleteTopic(topic).toCompletableFuture().join();
+        } catch (CompletionException e) {
+            throw new Refused("The buffer cannot drop " + topic + ": " + Causes.of(e).getMessage(), e);
+        }
     }
 
     MirrorResponse pause(Collection<String> topics) {

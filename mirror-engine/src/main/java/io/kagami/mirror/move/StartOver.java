@@ -87,6 +87,13 @@ record StartOver(MoveContext move) {
         failures.addAll(Findings.failures(relay.endPush(pushed, true), pushed));
         copies.onEnded(without(pushed, failures));
         without(names, failures).forEach(name -> delete(name).ifPresent(failures::add));
+        // The new copy is whole, because the source may have another topic by now.
+        for (String name : without(names, failures)) {
+            if (move.stored().starts().containsKey(name) && topics.remove(name) != null) {
+                relay.forget(name);
+            }
+            move.stored().starts().remove(name);
+        }
         List<String> paused = where(without(names, failures), topics, Relay.Topic::paused);
         failures.addAll(Findings.failures(relay.resume(paused), paused));
         // Only the node's verdict on the source tells whether a topic can be fetched again.

@@ -160,6 +160,7 @@ final class StoredMove {
 
     private Route route;
     private long bytesPerSecond = ByteRate.UNLIMITED;
+    private final Map<String, List<Long>> starts = new TreeMap<>();
     private final NavigableMap<String, Group> groups = new TreeMap<>();
     private Selection selection = Selection.NONE;
     private boolean copiesAcls;
@@ -200,6 +201,11 @@ final class StoredMove {
 
     void throttle(long rate) {
         bytesPerSecond = rate;
+    }
+
+    /** See {@link CopyStarts}. */
+    Map<String, List<Long>> starts() {
+        return starts;
     }
 
     NavigableMap<String, Group> groups() {
@@ -270,6 +276,7 @@ final class StoredMove {
             boolean copiesAcls,
             long bytesPerSecond,
             Map<String, Topic> topics,
+            Map<String, List<Long>> starts,
             Map<String, Group> groups,
             List<Map<String, String>> pendingAcls) {}
 
@@ -289,6 +296,7 @@ final class StoredMove {
                 copiesAcls,
                 bytesPerSecond,
                 topics,
+                starts,
                 groups,
                 pendingAcls.stream().map(Acl::fields).toList());
     }
@@ -319,6 +327,8 @@ final class StoredMove {
                         version > 1 ? numbers(row, "finishedEnds") : List.of())));
         if (version > 1) {
             state.throttle(field(json, "bytesPerSecond", Long.class));
+            Map<?, ?> starts = field(json, "starts", Map.class);
+            starts.keySet().forEach(name -> state.starts.put(name.toString(), numbers(starts, name.toString())));
             Map<?, ?> groups = field(json, "groups", Map.class);
             groups.forEach((name, row) -> state.groups.put(
                     name.toString(),

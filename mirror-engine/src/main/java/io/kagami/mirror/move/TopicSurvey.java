@@ -49,8 +49,12 @@ final class TopicSurvey {
         this.refusals = refusals;
     }
 
-    /** Omits the topics that it refuses. */
-    List<SourceTopic> read(ClusterMetadata metadata) {
+    /**
+     * Omits the topics that it refuses.
+     *
+     * @param copyStarts see {@link CopyStarts}
+     */
+    List<SourceTopic> read(ClusterMetadata metadata, Map<String, List<Long>> copyStarts) {
         Offsets offsets = new Offsets(wire);
         Map<TopicPartition, Long> starts = offsets.starts(metadata);
         Map<TopicPartition, Long> ends = offsets.ends(metadata);
@@ -58,7 +62,8 @@ final class TopicSurvey {
         Map<TopicPartition, LogSample> samples = new HashMap<>();
         ends.forEach((partition, end) -> {
             if (starts.containsKey(partition)) {
-                samples.put(partition, new LogSample(starts.get(partition), end, bytes.getOrDefault(partition, -1L)));
+                long start = Math.max(starts.get(partition), CopyStarts.of(copyStarts, partition));
+                samples.put(partition, new LogSample(start, end, start > starts.get(partition) ? -1 : bytes.getOrDefault(partition, -1L)));
             }
         });
         sample(metadata, samples);

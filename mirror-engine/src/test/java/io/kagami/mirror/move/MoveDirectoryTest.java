@@ -46,6 +46,7 @@ class MoveDirectoryTest {
                                 true,
                                 List.of(7L, 0L)));
         state.throttle(5_000);
+        state.starts().put("orders", List.of(3L, 0L));
         state.groups()
                 .put(
                         "a, \"b\"",

@@ -35,7 +35,7 @@ class MoveStateTest {
                         Selection.NONE,
                         List.of(),
                         Set.of(options),
-                        new MoveRequest.Settings(TIMEOUT_MS, null, null)),
+                        new MoveRequest.Settings(TIMEOUT_MS, null, null, null)),
                 0);
     }
 

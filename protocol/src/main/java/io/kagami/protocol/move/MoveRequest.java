@@ -24,9 +24,10 @@ public record MoveRequest(
         Settings settings) {
     /**
      * @param bytesPerSecond null keeps the move's rate
+     * @param startPosition of the topics that the command plans; null for the earliest
      * @param metricsListener of {@code --follow}; null for the default
      */
-    public record Settings(long timeoutMs, Long bytesPerSecond, String metricsListener) {}
+    public record Settings(long timeoutMs, Long bytesPerSecond, String startPosition, String metricsListener) {}
 
     /** The switches of {@code kagami move}. */
     public enum Option {

@@ -26,7 +26,7 @@ public record OutcomeJson(
         List<Problem> warnings) {
     record Cluster(String clusterId, String servers) {}
 
-    record Plan(List<Topic> topics, List<String> groups, List<Map<String, String>> acls, long forecastMs) {}
+    record Plan(List<Topic> topics, List<String> groups, List<Map<String, String>> acls, long forecastMs, @JsonText.IfSet List<List<String>> directories) {}
 
     record Topic(
             String topic,
@@ -73,7 +73,7 @@ public record OutcomeJson(
                 plan.topics().stream().map(OutcomeJson::of).toList(),
                 plan.groups(),
                 plan.acls().stream().map(Acl::fields).toList(),
-                plan.durationMs());
+                plan.durationMs(), plan.directories());
     }
 
     private static Topic of(PlanSummary.Topic topic) {

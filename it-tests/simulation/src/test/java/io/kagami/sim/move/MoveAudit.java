@@ -140,7 +140,7 @@ final class MoveAudit {
         Snapshot before = world.old.topics.containsKey(topic) ? known.get(topic) : new Snapshot(List.of(), Map.of());
         for (int partition = 0; partition < before.ends().size(); partition++) {
             if (!reports.test(Code.SOURCE_CHANGED)) {
-                checkRecords(topic, partition, before.ends().get(partition), reports.test(StatusCode.RETENTION_GAP));
+                checkRecords(topic, partition, before.ends().get(partition), reports.test(StatusCode.RETENTION_GAP), reports.test(Code.START_POSITION));
             }
             if (!moved.contains(topic) && !reports.test(Code.OFFSETS_DIFFER)) {
                 checkOffsets(topic, partition, before);
@@ -152,8 +152,11 @@ final class MoveAudit {
         moved.add(topic);
     }
 
-    /** @param lossy whether the command has said that the old cluster's retention was faster */
-    private void checkRecords(String topic, int partition, long end, boolean lossy) {
+    /**
+     * @param lossy whether the command has said that the old cluster's retention was faster
+     * @param leavesOut whether it has said that the copy begins at a start position
+     */
+    private void checkRecords(String topic, int partition, long end, boolean lossy, boolean leavesOut) {
         SourceLog log = world.old.log(topic, partition);
         SourceLog copy = world.nextApis.find(topic, partition);
         Map<Long, SimpleRecord> expected = visible(log).headMap(end);
@@ -168,6 +171,7 @@ final class MoveAudit {
         expected.keySet()
                 .forEach(offset -> require(
                         actual.containsKey(offset)
+                                || (leavesOut && offset < copy.start)
                                 || (offset < log.start
                                         && (lossy
                                                 || (copy != null

@@ -82,6 +82,9 @@ final class MoveWorld {
     /** That of each command's {@code --rate}, or null. */
     Long rate;
 
+    /** The same for {@code --start-position}. */
+    String startPosition;
+
     /** One {@code kagami move}. It has a process of its own, unless one follows. */
     final class Command implements MoveView {
         final Set<Option> options;
@@ -121,7 +124,7 @@ final class MoveWorld {
                         selection,
                         groups,
                         options,
-                        new MoveRequest.Settings(timeoutMs, rate, null));
+                        new MoveRequest.Settings(timeoutMs, rate, startPosition, null));
                 Outcome result = joins ? move.join(request, this, () -> cancelled) : move.run(request, this);
                 if (process.alive() && !cancelled) {
                     simulated.note(

@@ -47,7 +47,7 @@ public final class ConfigAdmission {
 
     /** A node of the previous release would take them for errors, and stop the mirror. */
     private static final Map<MirrorKey, Feature> GATED_KEYS =
-            Map.of(MirrorKey.TOPICS_STARTED, Feature.FORMAT_11, MirrorKey.PUSH_READ_TOPICS, Feature.FORMAT_11);
+            Map.of(MirrorKey.TOPICS_STARTED, Feature.FORMAT_11, MirrorKey.PUSH_READ_TOPICS, Feature.FORMAT_11, MirrorKey.START_OFFSETS, Feature.FORMAT_11);
 
     private static final List<MirrorKey> TOPIC_FILTERS = List.of(
             MirrorKey.TOPICS_INCLUDE,

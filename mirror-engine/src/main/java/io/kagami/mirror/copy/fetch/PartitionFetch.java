@@ -47,6 +47,10 @@ public final class PartitionFetch {
     private SkippedOffsets skipped = SkippedOffsets.NONE;
     private OptionalLong recreation = OptionalLong.empty();
     private long sourceStart = -1;
+
+    /** -1 until it is needed. */
+    private long leftOutEnd = -1;
+
     private long sourceEnd = -1;
     private long reviewedOffset;
     private long reviewedInAction;
@@ -171,9 +175,13 @@ public final class PartitionFetch {
         return mirror.keepsCut() ? mirror.cluster().configs().hold(id).startOffset() : Long.MAX_VALUE;
     }
 
+    /** The push of a buffer cannot tell dropped records from those that were left out, so it takes the latter for deleted. */
     public void onSourceStart(long offset) {
         sourceStart = offset;
-        mirror.local().sourceStart(id, offset);
+        if (leftOutEnd < 0) {
+            leftOutEnd = mirror.policy().push().dropsRecords() ? mirror.leftOut(id).endOffset() : 0;
+        }
+        mirror.local().sourceStart(id, offset < 0 ? offset : Math.max(offset, leftOutEnd));
     }
 
     /** The source's deletions below this offset are ordinary, or salvaged. A new action may have truncated the log, and so resets it. */

@@ -58,16 +58,18 @@ final class StartResolver {
             ClusterMetadata.Topic topic,
             Map<String, String> configs,
             Function<Map<String, String>, CompletableFuture<TopicResult>> create) {
-        StartPosition position =
-                discovered.positionOf(topic.name(), mirror.config().startPosition());
-        if (position.isEarliest()) {
+        List<Long> given = mirror.config().startOffsets().get(topic.name());
+        StartPosition position = given != null
+                ? StartPosition.EARLIEST
+                : discovered.positionOf(topic.name(), mirror.config().startPosition());
+        if (position.isEarliest() && given == null) {
             return create.apply(configs);
         }
         List<SourceKey> keys = IntStream.range(0, topic.partitions().size())
                 .mapToObj(partition -> new SourceKey(topic.name(), topic.topicId(), partition))
                 .toList();
         return Stages.branch(
-                lookUp(topic.name(), keys, position, 1),
+                lookUp(topic.name(), keys, position, given, 1),
                 offsets -> {
                     Map<String, String> all = new TreeMap<>(configs);
                     all.compute(StartOffsets.CONFIG, (key, absent) -> offsets.configValue());
@@ -98,9 +100,13 @@ final class StartResolver {
                         result.errorMessage() == null ? summary : result.errorMessage() + "; " + summary);
     }
 
-    /** The ListOffsets requests for one topic. */
+    /**
+     * The ListOffsets requests for one topic.
+     *
+     * @param given null, or by partition the offsets that replace the position
+     */
     private CompletableFuture<StartOffsets> lookUp(
-            String topic, List<SourceKey> keys, StartPosition position, int attempt) {
+            String topic, List<SourceKey> keys, StartPosition position, List<Long> given, int attempt) {
         return read(keys, StartPosition.LATEST)
                 .thenCompose(stable -> read(keys, StartPosition.EARLIEST)
                         .thenCompose(starts -> (position.isLatest() ? completedFuture(stable) : read(keys, position))
@@ -110,14 +116,16 @@ final class StartResolver {
                                                 .map(key -> LeftOut.resolve(
                                                         starts.get(key).offset(),
                                                         stable.get(key).offset(),
-                                                        atTimestamp.get(key).offset()))
+                                                        given != null && key.partition() < given.size()
+                                                                ? given.get(key.partition())
+                                                                : atTimestamp.get(key).offset()))
                                                 .toList()))))
                 .exceptionallyCompose(failure -> attempt == ATTEMPTS_MAX
                         ? failedFuture(failure)
                         : mirror.flow()
                                 .delay(RETRY_MS)
                                 .thenCompose(later -> source.metadata(List.of(topic)))
-                                .thenCompose(metadata -> lookUp(topic, keys, position, attempt + 1)));
+                                .thenCompose(metadata -> lookUp(topic, keys, position, given, attempt + 1)));
     }
 
     /** Fails unless every partition has a result. */

@@ -81,12 +81,13 @@ public record StartOffsets(StartPosition position, List<LeftOut> partitions) {
 
     /** One sentence for command results and receipts. */
     public String summary(boolean compacted) {
+        String subject = position.isEarliest() ? "topics.start.offsets" : "the start position " + position;
         if (isEmpty()) {
-            return "the start position " + position + " leaves nothing out";
+            return subject + " leaves nothing out";
         }
         long offsets = partitions.stream().mapToLong(LeftOut::offsets).sum();
         long affected = partitions.stream().filter(range -> !range.isEmpty()).count();
-        return "the start position " + position + " leaves out " + offsets + (offsets == 1 ? " offset" : " offsets")
+        return subject + " leaves out " + offsets + (offsets == 1 ? " offset" : " offsets")
                 + " in " + affected + (affected == 1 ? " partition" : " partitions")
                 + ", including the earlier records of any transaction that spans it"
                 + (compacted ? "; the topic is compacted, so keys that were last written before it are missing" : "");
