@@ -41,6 +41,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
@@ -51,9 +52,10 @@ public final class InProcessMover implements Mover {
     private static final String METRICS_LISTENER = "http://127.0.0.1:9465";
     private static final long LOG_BYTES_MAX = 8 << 20;
 
+    private final AtomicBoolean logs = new AtomicBoolean();
     private final Move move = new Move(
             (configs, log, onFatal) -> {
-                if (LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {
+                if (LoggerFactory.getILoggerFactory() instanceof LoggerContext context && !logs.getAndSet(true)) {
                     logTo(log, context);
                 }
                 return startNode(configs, onFatal, UnaryOperator.identity());

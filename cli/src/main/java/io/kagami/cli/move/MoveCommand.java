@@ -49,7 +49,7 @@ import picocli.CommandLine.Spec;
         customSynopsis = "kagami move --dir DIR [--from A --to B --topics TOPICS] [OPTIONS]",
         description = {
             "Move topics between Kafka clusters at identical offsets.",
-            "Copies the records while the applications run, and then their group offsets and configs. It writes nothing to the source."
+            "Copies the records while the applications run, and then their group offsets and configs. Only --roll-back and --two-way write to the source."
                     + " DIR remembers the move, so later commands need only --dir.",
             "A move exits with 0 when the applications can start on the target, and with 3 when it has caught up and awaits --finish."
         },
@@ -133,7 +133,7 @@ public final class MoveCommand implements Callable<Integer> {
     @Option(
             names = "--groups",
             paramLabel = "GROUPS",
-            description = "With --finish, move these groups, even if the topics that they read are still copied.")
+            description = "With --finish or --roll-back, move these groups, even if the topics that they read are still copied.")
     private List<String> groups = new ArrayList<>();
 
     @Option(
@@ -141,6 +141,17 @@ public final class MoveCommand implements Callable<Integer> {
             description =
                     "Wait until the applications have stopped, and switch to the target. --topics finishes only those.")
     private boolean finish;
+
+    @Option(
+            names = "--roll-back",
+            description = "Return --topics or --groups to the source, with what the target has got since their finish.")
+    private boolean rollBack;
+
+    @Option(
+            names = "--two-way",
+            description = "With --finish or --roll-back, keep copying the topics to the cluster that they leave, where running groups stay."
+                    + " With --abandon, end that copy to the source.")
+    private boolean twoWay;
 
     @Option(names = "--abandon", description = "End the move, or that of --topics, and restore the target's configs.")
     private boolean abandon;
@@ -223,13 +234,17 @@ public final class MoveCommand implements Callable<Integer> {
                 !dryRun || !(abandon || startOver),
                 "--dry-run cannot be used with --abandon or --start-over, which ask before they act");
         require(!acls || !noAcls, "--acls cannot be used with --no-acls");
-        require(!force || finish || abandon, "--force requires --finish or --abandon");
+        require(!force || finish || rollBack || abandon, "--force requires --finish, --roll-back or --abandon");
+        require(!twoWay || finish || rollBack || abandon, "--two-way requires --finish, --roll-back or --abandon");
+        require(!rollBack || !(finish || acls || follow), "--roll-back cannot be used with --finish, --acls or --follow");
+        require(!(rollBack || twoWay) || !(startOver || dryRun), "--roll-back and --two-way cannot be used with --start-over, which would delete the original, or with --dry-run");
+        require(!rollBack || !topics.topics().isEmpty() || !groups.isEmpty(), "--roll-back requires --topics or --groups");
         require(!startOver || !topics.topics().isEmpty(), "--start-over requires --topics");
         TopicFilter.anyOf(
                 Stream.concat(topics.topics().stream(), topics.exclude().stream())
                         .toList(),
                 spec);
-        require(groups.isEmpty() || finish, "--groups requires --finish");
+        require(groups.isEmpty() || ((finish || rollBack) && !abandon), "--groups requires --finish or --roll-back");
         require(groups.isEmpty() || !(dryRun || startOver), "--groups cannot be used with --dry-run or --start-over");
         require(groups().stream().noneMatch(String::isEmpty), "--groups must not contain an empty name");
         require(metricsListener == null || follow, "--metrics-listener requires --follow");
@@ -244,10 +259,7 @@ public final class MoveCommand implements Callable<Integer> {
     }
 
     private void checkDirectory(Optional<Route> stored) {
-        boolean continues = abandon
-                || startOver
-                || status
-                || !groups.isEmpty()
+        boolean continues = abandon || startOver || status || rollBack || !groups.isEmpty()
                 || (finish && topics.topics().isEmpty());
         require(
                 !continues || dir == null || stored.isPresent(),
@@ -360,6 +372,8 @@ public final class MoveCommand implements Callable<Integer> {
                         Map.entry(MoveRequest.Option.FOLLOW, follow),
                         Map.entry(MoveRequest.Option.STATUS, status),
                         Map.entry(MoveRequest.Option.FINISH, finish),
+ Map.entry(MoveRequest.Option.ROLL_BACK, rollBack),
+ Map.entry(MoveRequest.Option.TWO_WAY, twoWay),
                         Map.entry(MoveRequest.Option.ABANDON, abandon),
                         Map.entry(MoveRequest.Option.START_OVER, startOver),
                         Map.entry(MoveRequest.Option.FORCE, force))

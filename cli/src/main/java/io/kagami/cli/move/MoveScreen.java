@@ -57,6 +57,8 @@ final class MoveScreen implements MoveView {
     private final Screen screen;
     private final boolean json;
     private final Path dir;
+    private final boolean back;
+    private final boolean twoWay;
     private final String from;
     private final String to;
     private final LivePanel panel;
@@ -74,8 +76,10 @@ final class MoveScreen implements MoveView {
         this.screen = json ? Screen.plain(screen.err(), screen.err()) : screen;
         this.json = json;
         this.dir = request.dir();
-        this.from = request.source().servers();
-        this.to = request.target().servers();
+        this.back = request.isBack();
+        this.twoWay = request.has(MoveRequest.Option.TWO_WAY);
+        this.from = (back ? request.target() : request.source()).servers();
+        this.to = (back ? request.source() : request.target()).servers();
         this.panel = new LivePanel(this.screen);
     }
 
@@ -103,8 +107,8 @@ final class MoveScreen implements MoveView {
                         "DELETE " + named + " on the target " + to + ", and copy again?");
             case ABANDON ->
                 confirm(
-                        "An abandoned topic can only be copied again from its start",
-                        "Abandon the move of " + named + "?");
+                        back ? "The old cluster gets no further record" : "An abandoned topic can only be copied again from its start",
+                        (back ? "End the copy back of " : "Abandon the move of ") + named + "?");
         }
     }
 
@@ -184,6 +188,7 @@ final class MoveScreen implements MoveView {
                             + (wide > 0 ? ", " + wide + " of them with a prefix or wildcard" : "")
                             + "; Write only at the finish");
         }
+        answer.fact("Way back", plan.rollbackNeeds().isEmpty() ? "--roll-back will work" : "--roll-back needs on the source: " + String.join("; ", plan.rollbackNeeds()));
         answer.fact("Target", "keeps all copied records until the finish; nobody else may write to its topics");
         print(answer.lines(0));
         if (!plan.topics().isEmpty()) {
@@ -387,14 +392,15 @@ final class MoveScreen implements MoveView {
             return aborted ? ExitCode.FAILED : fail(result, json, outcome);
         }
         List<String> topics = outcome.topics();
-        String named = Numbers.of(topics.size(), "topic");
         switch (outcome.state()) {
             case PLANNED -> print(List.of("", "This was a dry run; nothing was changed."));
             case STATUS -> status(outcome);
-            case REFUSED -> printFailure("The move is refused, and nothing was written to the target.", outcome);
+            case REFUSED -> printFailure((back ? "The rollback" : "The move") + " is refused, and nothing was written to " + (back ? to : "the target") + ".", outcome);
             case FAILED -> {
-                if (outcome.receipts().isEmpty() && outcome.groups().isEmpty()) {
-                    printFailure("The move has not finished. Do not start the applications on the target.", outcome);
+                if (outcome.receipts().isEmpty() && outcome.groups().isEmpty() && outcome.concernsOnlySwitched()) {
+                    printFailure("These topics have moved earlier, and need your attention:", outcome);
+                } else if (outcome.receipts().isEmpty() && outcome.groups().isEmpty()) {
+                    printFailure((back ? "The rollback" : "The move") + " has not finished. Do not start the applications on " + (back ? to : "the target") + ".", outcome);
                 } else {
                     receipt(outcome);
                     printFailure("These other topics need your attention:", outcome);
@@ -407,15 +413,7 @@ final class MoveScreen implements MoveView {
                 print(List.of("", "Next, stop the applications and run: " + command("--finish")));
             }
             case FINISHED -> receipt(outcome);
-            case ABANDONED ->
-                print(new Answer(screen)
-                        .verdict("Abandoned the move of " + named + ": " + TopicNotes.names(topics))
-                        .fact("Source", "is unchanged")
-                        .fact(
-                                "Target",
-                                "keeps an incomplete copy, possibly with filler records, and any ACLs that were created."
-                                        + " It can have the only copy of records that the source has lost or never had, so save those before you delete a topic")
-                        .lines(0));
+            case ABANDONED -> abandoned(topics);
         }
         if (json && !aborted) {
             result.out().println(Json.write(OutcomeJson.of(outcome)));
@@ -426,6 +424,24 @@ final class MoveScreen implements MoveView {
             case STATUS -> outcome.errors().isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
             case REFUSED, FAILED -> ExitCode.FAILED;
         };
+    }
+
+    private String moved() {
+        return back ? "Rolled back " : "Moved ";
+    }
+
+    private void abandoned(List<String> topics) {
+        String named = Numbers.of(topics.size(), "topic") + ": " + TopicNotes.names(topics);
+        Answer answer = back
+                ? new Answer(screen).verdict("Ended the copy back of " + named).fact("Old cluster", "has its own configs again, and gets no further record")
+                : new Answer(screen)
+                        .verdict("Abandoned the move of " + named)
+                        .fact("Source", "is unchanged")
+                        .fact(
+                                "Target",
+                                "keeps an incomplete copy, possibly with filler records, and any ACLs that were created."
+                                        + " It can have the only copy of records that the source has lost or never had, so save those before you delete a topic");
+        print(answer.lines(0));
     }
 
     private void status(Outcome outcome) {
@@ -449,7 +465,7 @@ final class MoveScreen implements MoveView {
         if (!outcome.groups().isEmpty()) {
             print(List.of(""));
             print(new Answer(screen)
-                    .verdict("Moved " + Numbers.of(outcome.groups().size(), "group") + ": "
+                    .verdict(moved() + Numbers.of(outcome.groups().size(), "group") + ": "
                             + Printable.list(outcome.groups(), Printable::of, ROWS_MAX) + ". Start the consumers on "
                             + to + ".")
                     .fact(
@@ -483,7 +499,7 @@ final class MoveScreen implements MoveView {
                                 .distinct()
                                 .count()));
         List<Finding> losses = outcome.warnings().stream()
-                .filter(warning -> warning.is(StatusCode.RETENTION_GAP) || warning.is(Finding.Code.SOURCE_CHANGED))
+                .filter(warning -> Stream.<Enum<?>>of(StatusCode.RETENTION_GAP, StatusCode.COMPACTION_GAP, Finding.Code.SOURCE_CHANGED).anyMatch(warning::is))
                 .filter(warning ->
                         receipts.stream().anyMatch(receipt -> receipt.topic().equals(warning.topic())))
                 .toList();
@@ -491,12 +507,18 @@ final class MoveScreen implements MoveView {
                 .filter(warning -> warning.is(Finding.Code.OFFSETS_DIFFER))
                 .toList();
         Answer answer = new Answer(screen)
-                .verdict("Moved " + Numbers.of(receipts.size(), "topic") + ". Start "
+                .verdict(moved() + Numbers.of(receipts.size(), "topic") + ". Start "
                         + (outcome.errors().isEmpty() && outcome.unfinished().isEmpty() ? "the" : "their")
                         + " applications on " + to + ".")
                 .fact("Records", "compared, and equal at the same offsets" + except(losses))
-                .fact("Groups", "continue at the offsets that they had on the source" + except(offsets))
-                .fact("Receipt", dir.resolve("receipt.json").toString());
+                .fact("Groups", "continue at the offsets that they had on " + (back ? from : "the source") + except(offsets))
+                .fact("Receipt", dir.resolve(back ? "rollback.json" : "receipt.json").toString());
+        if (twoWay) {
+            answer.fact("Copy back", followed ? "runs to " + from : "is not running until you run: " + command("--follow"));
+        }
+        if (!outcome.staying().isEmpty()) {
+            answer.fact("Staying", "these groups have not moved, and must keep reading " + from + ": " + Printable.list(outcome.staying(), Printable::of, 1_000));
+        }
         if (!outcome.unfinished().isEmpty()) {
             answer.fact("Not moved", TopicNotes.names(outcome.unfinished()));
         }
@@ -561,10 +583,12 @@ final class MoveScreen implements MoveView {
                     lines.add("  To copy again, save what only the target has, delete the topic there, and run: "
                             + command("--start-over", "--topics", words));
                 case ABANDON -> lines.add("  To leave it out: " + command("--abandon", "--topics", words));
-                case FORCE -> lines.add("  To do so, repeat the command with --finish --force.");
+                case FORCE -> lines.add("  To do so, repeat the command with " + (back ? "--roll-back" : "--finish") + " --force.");
                 case FINISH_GROUP ->
                     lines.add("  To move the group: "
                             + command("--finish", "--groups", CommandText.group(finding.group())));
+                case ROLL_BACK_GROUP -> lines.add("  To move the group back: " + command("--roll-back", "--groups", CommandText.group(finding.group())));
+                case END_COPY_BACK -> lines.add("  To end the copy back: " + command("--abandon", "--two-way", "--topics", words));
                 case NONE -> {}
             }
         });

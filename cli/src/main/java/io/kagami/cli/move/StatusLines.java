@@ -45,7 +45,7 @@ record StatusLines(Screen screen, MoveStatus status, long nowMs) {
 
     static String counts(MoveStatus status) {
         long finished = status.topics().stream()
-                .filter(topic -> topic.stage() == MoveStatus.Stage.FINISHED)
+                .filter(topic -> topic.stage() == MoveStatus.Stage.FINISHED || topic.stage() == MoveStatus.Stage.TWO_WAY)
                 .count();
         long moved = status.groups().stream()
                 .filter(group -> group.cluster() == MoveStatus.Cluster.TARGET)
@@ -60,7 +60,7 @@ record StatusLines(Screen screen, MoveStatus status, long nowMs) {
             table.row(
                     topic.topic(),
                     word(topic.stage()),
-                    topic.stage() == MoveStatus.Stage.COPYING ? Numbers.count(topic.lag()) : "",
+                    topic.stage().isCopied() ? Numbers.count(topic.lag()) : "",
                     Printable.list(topic.writers(), this::writer, NAMES_MAX));
         }
         return table;
@@ -87,6 +87,6 @@ record StatusLines(Screen screen, MoveStatus status, long nowMs) {
     }
 
     private static String word(Enum<?> value) {
-        return value.name().toLowerCase(Locale.ROOT);
+        return value.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 }

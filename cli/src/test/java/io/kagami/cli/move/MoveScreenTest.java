@@ -73,6 +73,7 @@ class MoveScreenTest {
                 0,
                 PlanSummary.BYTES_PER_SECOND,
                 List.of(),
+                List.of(),
                 List.of());
     }
 
@@ -107,8 +108,10 @@ class MoveScreenTest {
                 ROUTE,
                 receipts.stream().map(Receipt::topic).toList(),
                 List.of(),
+                List.of(),
                 null,
                 receipts,
+                List.of(),
                 List.of(),
                 null,
                 Users.NONE,

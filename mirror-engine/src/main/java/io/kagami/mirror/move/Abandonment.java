@@ -58,8 +58,20 @@ record Abandonment(MoveContext move) {
         if (!own.isEmpty()) {
             copies.onEnded(own.stream().filter(ended::contains).toList());
         }
-        move.setStage(ended, Stage.ABANDONED);
+        ended.forEach(this::end);
+        move.store();
         move.stopFetching(ended);
         return new End(failures.isEmpty() ? State.ABANDONED : State.FAILED, ended, Users.NONE, failures);
+    }
+
+    /** A continued topic returns to its receipt, with the records that were copied since. */
+    private void end(String name) {
+        StoredMove stored = move.stored();
+        boolean continued = stored.resumed().containsKey(name) && stored.opposite().isIn(name, Stage.FINISHED);
+        List<Long> ends = stored.topics().get(name).written().ends();
+        stored.setStage(List.of(name), continued ? Stage.RETURNED : Stage.ABANDONED);
+        if (continued && !ends.isEmpty()) {
+            stored.opposite().topics().compute(name, (same, finished) -> finished.finishedAt(ends, Pauses.wallMs()));
+        }
     }
 }

@@ -15,6 +15,7 @@ import io.kagami.protocol.move.MoveView.Question;
 import io.kagami.protocol.move.Outcome.State;
 import io.kagami.protocol.move.Route;
 import io.kagami.protocol.move.Selection;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -25,23 +26,23 @@ import java.util.stream.Stream;
 record Acceptance(MoveContext move, SourceReader source) {
     Optional<Finding> identify() {
         MoveRequest request = move.request();
-        Route stored = move.stored().route();
+        Route stored = move.stored().forward().route();
         if (stored == null && !request.has(Option.STATUS)) {
             // Nothing can reach a target before the plan is accepted.
             move.node().start();
         }
         boolean abandons = request.has(Option.ABANDON);
         if (abandons) {
-            move.source().assume(stored.source());
+            move.source().assume(move.stored().isBack() ? stored.target() : stored.source());
         } else {
             move.source().identify();
         }
         if (abandons && request.has(Option.FORCE)) {
-            move.target().assume(stored.target());
+            move.target().assume(move.stored().isBack() ? stored.source() : stored.target());
         } else {
             move.target().identify();
         }
-        Route route = move.route();
+        Route route = move.forward().route();
         return Optional.ofNullable(stored)
                 .flatMap(earlier -> checkClusters(route, earlier))
                 .or(() -> Optional.of(Code.SAME_CLUSTER.of(
@@ -81,7 +82,11 @@ record Acceptance(MoveContext move, SourceReader source) {
     Optional<End> plan() {
         MoveRequest request = move.request();
         StoredMove stored = move.stored();
-        if (!request.has(Option.DRY_RUN)) {
+        if (stored.isBack()) {
+            move.define(stored.selection(), false);
+            move.requireKnown();
+            return Optional.empty();
+        } else if (!request.has(Option.DRY_RUN)) {
             move.node().start();
         }
         boolean keeps = stored.route() != null && request.narrows();
@@ -98,6 +103,37 @@ record Acceptance(MoveContext move, SourceReader source) {
             move.requireKnown();
         }
         return ended;
+    }
+
+    /** Takes the topics of a finish that were left on its target into the copy. Empty unless that, or the copy back of {@code --two-way}, is refused. */
+    Optional<End> resume() {
+        StoredMove stored = move.stored();
+        MoveContext reversed = move.reversed();
+        boolean twoWay = move.request().has(Option.TWO_WAY);
+        Continuation there = new Continuation(move);
+        Continuation back = new Continuation(reversed);
+        List<String> names = there.candidates();
+        List<String> finished = twoWay ? back.candidates() : List.of();
+        if (!names.isEmpty() || !finished.isEmpty()) {
+            MoveContext forward = move.forward();
+            forward.adoptReceipts(() -> GroupReader.read(forward.source().wire(), group -> true));
+        }
+        List<Finding> refusals = new ArrayList<>(there.differences(names));
+        refusals.addAll(there.denials(names));
+        refusals.addAll(back.differences(finished));
+        if (twoWay) {
+            refusals.addAll(back.denials(Stream.of(names, finished, stored.topicsIn(Stage.COPYING))
+                    .flatMap(List::stream)
+                    .filter(move::isInScope)
+                    .toList()));
+        }
+        if (!refusals.isEmpty()) {
+            return Optional.of(End.refused(names, refusals));
+        }
+        names.forEach(stored::resume);
+        finished.forEach(reversed.stored()::resume);
+        move.store();
+        return Optional.empty();
     }
 
     private Optional<End> planAndAccept(Selection selection) {
@@ -119,7 +155,7 @@ record Acceptance(MoveContext move, SourceReader source) {
         AclCopy.Mode aclMode = AclCopy.Mode.of(acls, request.has(Option.NO_ACLS), !names.isEmpty());
         GroupReader.Listing groups = source.observe(added);
         CopyStarts starts = CopyStarts.resolve(request.settings().startPosition(), move.source(), added, groups);
-        Plan plan = move.planner().plan(added, starts.offsets(), groups, aclTopics, aclMode, true);
+        Plan plan = move.planner(request.has(Option.ACCEPT_MARKERS)).plan(added, starts.offsets(), groups, aclTopics, aclMode, true);
         plan.warnings().addAll(starts.warnings());
         Applications applications = move.applications(groups);
         plan.refusals()
@@ -140,7 +176,7 @@ record Acceptance(MoveContext move, SourceReader source) {
                 && !(plan.admitted().isEmpty() && plan.acls().isEmpty())) {
             move.confirm(Question.COPY, plan.admitted());
             // Another move may have begun while the prompt waited.
-            List<Finding> used = move.planner().used(move.target().existing(plan.admitted()));
+            List<Finding> used = move.planner(false).used(move.target().existing(plan.admitted()));
             if (!used.isEmpty()) {
                 return Optional.of(End.refused(plan.admitted(), used));
             }

@@ -117,6 +117,10 @@ record AclCopy(Side source, Side target) {
         return List.copyOf(missing);
     }
 
+    boolean leaks(Collection<String> topics) {
+        return leak(withResourceIds(list(source)), list(target), topics).isPresent();
+    }
+
     /** Present if a client that the source keeps from these topics could use them on the target. */
     static Optional<Finding> leak(
             Result<AclMessages.Listing> from, Result<AclMessages.Listing> to, Collection<String> topics) {

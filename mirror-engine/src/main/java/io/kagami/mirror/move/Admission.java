@@ -53,7 +53,7 @@ final class Admission {
     }
 
     /** @param metadata of those of the topics that the source has */
-    void join(List<String> names, ClusterMetadata metadata, GroupReader.Listing groups) {
+    void join(List<String> names, ClusterMetadata metadata, GroupReader.Listing groups, boolean acceptsMarkers) {
         StoredMove stored = move.stored();
         names.stream()
                 .filter(name -> !metadata.topics().containsKey(name))
@@ -66,7 +66,7 @@ final class Admission {
                 stored.copiesAcls(),
                 move.request().has(Option.NO_ACLS),
                 !stored.topics().keySet().containsAll(present));
-        Plan plan = move.planner().plan(metadata, Map.copyOf(stored.starts()), groups, present, aclMode, false);
+        Plan plan = move.planner(acceptsMarkers).plan(metadata, stored.fetchStarts(), groups, present, aclMode, false);
         // The warnings about the whole move were printed with its plan.
         move.warn(plan.warnings().stream()
                 .filter(warning -> warning.topic() != null)
@@ -80,12 +80,12 @@ final class Admission {
         }
         if (!plan.admitted().isEmpty()) {
             move.accept(plan, stored.selection(), stored.copiesAcls());
-            begin(plan);
+            begin(plan, acceptsMarkers);
         }
     }
 
     /** The plan must be stored. */
-    void begin(Plan plan) {
+    void begin(Plan plan, boolean acceptsMarkers) {
         move.createAcls(List.of());
         List<Finding> failures = new ArrayList<>();
         plan.creations().forEach(topic -> create(topic).ifPresent(failures::add));
@@ -95,7 +95,7 @@ final class Admission {
         plan.creations().stream()
                 .filter(topic -> names.contains(topic.name()))
                 .forEach(topic -> Pauses.until(CREATE_MS, () -> move.target().brokersWith(topic.name()) >= brokers));
-        MirrorResponse response = move.relay().push(names, move.request().has(Option.ACCEPT_MARKERS));
+        MirrorResponse response = move.relay().push(names, acceptsMarkers);
         failures.addAll(Findings.failures(response, names));
         refuse(plan.admitted(), failures);
         failures.forEach(failure -> names.remove(failure.topic()));

@@ -62,9 +62,9 @@ final class BufferNode implements AutoCloseable {
         } else if (running != null) {
             return running;
         }
-        long room = directory.room();
+        long room = directory.room(stored.isBack());
         if (room < ROOM_MIN_MIB << 20) {
-            throw new Refused("The disk of " + directory.node().getParent() + " has only " + (room >> 20)
+            throw new Refused("The disk of " + directory.node(stored.isBack()).getParent() + " has only " + (room >> 20)
                     + " MiB free, and a move needs " + ROOM_MIN_MIB + " MiB.");
         }
         Map<String, String> configs =
@@ -80,7 +80,7 @@ final class BufferNode implements AutoCloseable {
     private Map<String, String> configs(long bufferBytes) {
         Map<String, String> configs = new TreeMap<>();
         configs.put("mirror.buffer.bytes", Long.toString(bufferBytes));
-        configs.put("log.dirs", directory.node().toString());
+        configs.put("log.dirs", directory.node(stored.isBack()).toString());
         configs.put("log.disk.min.free.bytes", Long.toString(16 << 20));
         // It is never bound.
         configs.put("listeners", "PLAINTEXT://127.0.0.1:0");
@@ -131,7 +131,7 @@ final class BufferNode implements AutoCloseable {
                 opened = new Relay(start().join());
             } catch (CompletionException e) {
                 throw new Refused(
-                        "The buffer in " + directory.node() + " cannot be opened: "
+                        "The buffer in " + directory.node(stored.isBack()) + " cannot be opened: "
                                 + Causes.of(e).getMessage(),
                         e);
             }

@@ -33,17 +33,17 @@ record Confirmation(MoveContext move, SourceReader source) {
     Optional<End> conclude(List<String> handedOver, Set<String> groups, boolean fresh) {
         boolean forces = move.request().has(Option.FORCE) && !fresh;
         List<String> earlier = move.finishedInScope();
-        move.adoptReceipts(source.watch().dependentGroups());
+        move.adoptReceipts(source.watch()::dependentGroups);
         List<Finding> failures = new ArrayList<>(confirm(handedOver, groups, earlier, forces));
         if (failures.isEmpty()
                 && source.topics().stream()
                         .anyMatch(name ->
-                                move.isInScope(name) && !move.stored().topics().containsKey(name))) {
+                                move.isInScope(name) && !move.stored().knows(name))) {
             return Optional.empty();
         }
         Leftovers leftovers = new Leftovers(move, source);
         failures.addAll(leftovers.lateCommits(earlier, Set.copyOf(earlier)::contains));
-        List<Finding> absent = new ArrayList<>(leftovers.lostOnTarget(earlier));
+        List<Finding> absent = new ArrayList<>(Leftovers.lostOnTarget(move, earlier));
         List<String> finished = Findings.without(move.finishedInScope(), absent);
         List<String> abandoned = move.stored().topicsIn(Stage.ABANDONED).stream()
                 .filter(move::isInScope)
@@ -64,7 +64,7 @@ record Confirmation(MoveContext move, SourceReader source) {
             }
         }
         if (failures.isEmpty() && finished.isEmpty() && !move.request().movesOnlyGroups()) {
-            failures.add(Code.NO_TOPIC.of(null, "no topic of the move matches --topics"));
+            failures.add(Code.NO_TOPIC.of(null, move.stored().isBack() ? "no finished topic matches --topics" : "no topic of the move matches --topics"));
         }
         return Optional.of(failures.isEmpty() ? End.of(State.FINISHED, finished) : End.failed(failures));
     }
@@ -102,7 +102,8 @@ record Confirmation(MoveContext move, SourceReader source) {
     /** {@code --force} accepts only as many as an earlier command has reported. */
     private Optional<Finding> checkLateOffsets(Receipt receipt) {
         String name = receipt.topic();
-        long late = new Leftovers(move, source).lateOffsets(name, receipt.endOffsets());
+        Leftovers leftovers = new Leftovers(move, source);
+        long late = leftovers.lateOffsets(name, leftovers.commonEnds(receipt));
         StoredMove.Topic topic = move.stored().topics().get(name);
         Finding lack = Leftovers.lack(name, late);
         if (late == 0) {
@@ -115,6 +116,7 @@ record Confirmation(MoveContext move, SourceReader source) {
         move.change(name, before -> before.withLateOffsets(late));
         return Optional.of(explained(
                 lack,
+                move.finishOption(),
                 receipt,
                 source.watch().dependentGroups(),
                 GroupReader.read(move.target().wire(), group -> !move.stored().movesByItself(group))));
@@ -122,13 +124,13 @@ record Confirmation(MoveContext move, SourceReader source) {
 
     /** Adds the remedy, and the groups that have used the topic on either cluster since its receipt. */
     static Finding explained(
-            Finding lack, Receipt receipt, GroupReader.Listing onSource, GroupReader.Listing onTarget) {
+            Finding lack, String finish, Receipt receipt, GroupReader.Listing onSource, GroupReader.Listing onTarget) {
         return Code.SOURCE_CHANGED.of(
                 lack.topic(),
                 lack.text() + usedBy(LateRecords.changedGroups(receipt, onSource), "source")
                         + usedBy(LateRecords.changedGroups(receipt, onTarget), "target")
-                        + ". Stop the producers on the source. --finish copies those records as long as no application has used the target's topic."
-                        + " Otherwise send them there yourself, and repeat the command with --finish --force");
+                        + ". Stop the producers on the source. " + finish + " copies those records as long as no application has used the target's topic."
+                        + " Otherwise send them there yourself, and repeat the command with " + finish + " --force");
     }
 
     private static String usedBy(List<String> groups, String cluster) {

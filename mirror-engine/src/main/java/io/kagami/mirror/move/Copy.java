@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -64,7 +65,7 @@ final class Copy {
 
     private void begin(Plan plan) {
         move.view().tell(Event.PREPARING, plan.admitted());
-        admission.begin(plan);
+        admission.begin(plan, move.request().has(Option.ACCEPT_MARKERS));
     }
 
     /** The source's idle time then overlaps the start of the node. A failure shows again in the first round. */
@@ -79,11 +80,14 @@ final class Copy {
     /**
      * Empty if a reopened topic has failed and is finished again, which outdates the reading.
      *
+     * @param topicsOfGroups for the topics of the command, those that its groups read
+     * @param hasGroups for the same, whether any group moves by itself
      * @param eagerly whether a finish waits for the source's silence
      */
-    Optional<Copied> read(boolean eagerly, GroupSwitch groups) {
-        Predicate<String> selected = stored.selection().filter();
-        source.refresh(selected.or(stored.topics()::containsKey), eagerly);
+    Optional<Copied> read(boolean eagerly, Function<List<String>, Set<String>> topicsOfGroups, Predicate<List<String>> hasGroups) {
+        Predicate<String> selected = stored.joins();
+        source.refresh(selected.or(stored::knows), eagerly);
+        new Continuation(move).prepare();
         move.relay().configure(stored);
         Set<String> open = new TreeSet<>(stored.topicsIn(Stage.COPYING));
         source.topics().stream()
@@ -103,7 +107,8 @@ final class Copy {
             prefer(open, failed);
         }
         // Another team's topic is no concern of a command that runs beside the one that follows.
-        Predicate<String> needed = groups.neededTopics()::contains;
+        List<String> wanted = open.stream().filter(move::isInScope).toList();
+        Predicate<String> needed = topicsOfGroups.apply(wanted)::contains;
         Predicate<String> concerns = needed.or(move::isInScope);
         if (!follows) {
             move.report(failures.stream()
@@ -111,7 +116,6 @@ final class Copy {
                     .toList());
         }
 
-        List<String> wanted = open.stream().filter(move::isInScope).toList();
         List<String> awaited = open.stream()
                 .filter(name -> concerns.test(name)
                         && !failed.contains(name)
@@ -126,7 +130,7 @@ final class Copy {
         return Optional.of(new Copied(
                 wanted,
                 active,
-                !groups.groups(wanted).isEmpty(),
+                hasGroups.test(wanted),
                 caughtUp,
                 failures.stream()
                         .filter(failure -> concerns.test(failure.topic()))
@@ -155,9 +159,10 @@ final class Copy {
         List<String> due = admission.due(open.stream()
                 .filter(name -> !all.getOrDefault(name, Relay.Topic.ABSENT).isPushed())
                 .toList());
-        if (!due.isEmpty()) {
-            admission.join(due, move.source().existing(due), source.readGroups());
-        }
+        due.stream()
+                .collect(Collectors.groupingBy(stored.resumed()::containsKey))
+                .forEach((resumed, names) -> admission.join(
+                        names, move.source().existing(names), source.readGroups(), resumed || move.request().has(Option.ACCEPT_MARKERS)));
         Map<String, Relay.Topic> topics = new TreeMap<>();
         open.forEach(name -> topics.put(name, all.getOrDefault(name, Relay.Topic.ABSENT)));
         return topics;

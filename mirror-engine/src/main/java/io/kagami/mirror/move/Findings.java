@@ -113,8 +113,19 @@ final class Findings {
         return onBoth(
                 topic,
                 group,
-                "has used the source since it has moved, so it may process records twice. Stop its consumers there. Moving it again gives the"
+                "has used the source since it or its topic has moved, so it may process records twice, or get none. Stop its consumers there. Moving it gives the"
                         + " target the source's offsets. If it has also run on the target, that needs --force, and keeps the target's");
+    }
+
+    /** Its source is the new cluster, and its target has the original, which no remedy may delete. */
+    static Finding ofCopyBack(Finding finding) {
+        Fix fix = switch (finding.fix()) {
+            case START_OVER, SAVE_AND_START_OVER, ABANDON -> Fix.END_COPY_BACK;
+            case FINISH_GROUP -> Fix.ROLL_BACK_GROUP;
+            case NONE, FORCE, ROLL_BACK_GROUP, END_COPY_BACK -> finding.fix();
+        };
+        return new Finding(
+                finding.code(), finding.topic(), finding.group(), "on the way back, where the target is the old cluster: " + finding.text(), fix);
     }
 
     static boolean isOfTarget(Notice failure) {

@@ -115,30 +115,30 @@ final class Finish {
 
     private List<Finding> splits(List<String> wanted, GroupReader.Listing listing) {
         StoredMove stored = move.stored();
-        Set<String> writable = new HashSet<>(stored.topicsIn(Stage.FINISHED));
+        Set<String> writable = stored.writableTopics();
         writable.addAll(wanted);
         Predicate<String> stays = move.staying(name -> writable.contains(name) || move.isExcluded(name));
         Applications all = move.applications(listing);
-        Applications others = all.without(
-                name -> stored.movesByItself(name) || move.request().groups().contains(name));
-        List<Finding> refusals = new ArrayList<>(groups.refusals(all, stays));
-        refusals.addAll(others.split(wanted, stays));
+        List<Finding> refusals = new ArrayList<>(groups.refusals(wanted, all, stays));
+        Set<String> required = groups.required(wanted);
+        Applications others = all.without(name -> stored.hasMovedByItself(name) || required.contains(name));
+        refusals.addAll(others.without(groups.optional(wanted)::contains).split(wanted, stays));
         // Either half of an exactly-once application may be the one that moves.
         Set<String> unknown = new TreeSet<>();
-        if (!move.request().groups().isEmpty()) {
+        if (!required.stream().allMatch(stored::hasMovedByItself)) {
             all.hidden().stream().filter(stays).forEach(unknown::add);
         }
         if (!Collections.disjoint(all.hidden(), wanted)) {
             others.all().forEach(each -> each.reads().stream().filter(stays).forEach(unknown::add));
         }
-        unknown.retainAll(stored.topics().keySet());
+        unknown.removeIf(name -> !stored.knows(name));
         if (refusals.isEmpty() && !unknown.isEmpty()) {
             refusals.add(Code.SOURCE_DENIES.of(
                     null,
                     "an exactly-once application may also use " + Printable.list(unknown, Printable::of, 20)
                             + ", which would stay on the source. To let the move find out, allow READ on the topic "
                             + InternalRecords.OFFSETS_TOPIC
-                            + " to the principal of --from-config. If none does, name them in --exclude"));
+                            + " to the principal of " + move.source().configOption() + ". If none does, name them in --exclude"));
         }
         return refusals;
     }
@@ -158,9 +158,9 @@ final class Finish {
     /** The operator must accept that records are missing. Kafka Streams deletes those of a repartition topic when it has processed them. */
     private List<Finding> gaps(List<String> topics) {
         return move.stored().losses(topics).stream()
-                .filter(loss -> loss.is(StatusCode.RETENTION_GAP) && !StreamsTopics.isRepartition(loss.topic()))
+                .filter(loss -> loss.is(StatusCode.COMPACTION_GAP) || (loss.is(StatusCode.RETENTION_GAP) && !StreamsTopics.isRepartition(loss.topic())))
                 .map(loss -> new Finding(
-                        loss.code(), loss.topic(), loss.text() + ". The topic can finish without them", Fix.FORCE))
+                        loss.code(), loss.topic(), loss.text() + ". The topic can finish nevertheless", Fix.FORCE))
                 .toList();
     }
 

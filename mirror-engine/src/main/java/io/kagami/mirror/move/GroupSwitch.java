@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -34,13 +35,13 @@ final class GroupSwitch {
     private static final long SETTLE_MS = 1_000;
 
     /**
-     * @param due the groups whose offsets must be set, or accepted
+     * @param due those of the groups whose offsets must be set, or accepted
      * @param refusals what only the operator can end
      * @param running the groups that still use the source
      * @param delays why stopped groups cannot move yet
      */
-    record Readiness(Map<String, GroupPlace> due, List<Finding> refusals, List<String> running, List<Finding> delays) {
-        static final Readiness READY = new Readiness(Map.of(), List.of(), List.of(), List.of());
+    record Readiness(Set<String> groups, Map<String, GroupPlace> due, List<Finding> refusals, List<String> running, List<Finding> delays) {
+        static final Readiness READY = new Readiness(Set.of(), Map.of(), List.of(), List.of(), List.of());
 
         boolean isReady() {
             return refusals.isEmpty() && running.isEmpty() && delays.isEmpty();
@@ -53,7 +54,14 @@ final class GroupSwitch {
     private final Function<List<String>, List<Finding>> gaps;
     private final boolean force;
 
-    /** By named group, the topics that its application writes. */
+    private final boolean twoWay;
+
+    /** The optional groups that nothing refuses. */
+    private final Set<String> movable = new HashSet<>();
+
+    private Set<String> moved = Set.of();
+
+    /** By group, the topics that its application writes. */
     private final Map<String, List<String>> writes = new HashMap<>();
 
     /** By topic, since when it has been fit for readers. */
@@ -66,74 +74,106 @@ final class GroupSwitch {
         this.stored = move.stored();
         this.source = source;
         this.force = move.request().has(Option.FORCE);
+        this.twoWay = move.request().has(Option.TWO_WAY);
+    }
+
+    /** Whether a finish of these topics has any group that moves, or stays, by itself. */
+    boolean isNeeded(List<String> finishing) {
+        return !required(finishing).isEmpty() || (twoWay && !finishing.isEmpty());
     }
 
     /** Those that must be on the target when these topics finish. */
-    SortedSet<String> groups(Collection<String> finishing) {
-        SortedSet<String> groups = new TreeSet<>(move.request().groups());
+    Set<String> required(Collection<String> finishing) {
+        Set<String> groups = new TreeSet<>(move.request().groups());
         stored.groups().forEach((name, group) -> {
-            if (group.byItself() && !Collections.disjoint(group.joined(), finishing)) {
+            if (group.byItself() && !twoWay && !Collections.disjoint(group.joined(), finishing)) {
                 groups.add(name);
             }
         });
+        if (source.watch().groups() != null) {
+            source.watch().groups().groups().forEach((name, group) -> {
+                boolean writer = !Collections.disjoint(writes.getOrDefault(name, List.of()), finishing);
+                // A handover sets only the offsets in its own topics, and takes those that the group has left on the target for a trial.
+                boolean continued = group.topics().stream().anyMatch(topic -> stored.resumed().containsKey(topic) || stored.opposite().topics().containsKey(topic));
+                if (twoWay ? writer : continued && (writer || !Collections.disjoint(group.topics(), finishing))) {
+                    groups.add(name);
+                }
+            });
+        }
         return groups;
     }
 
+    /** With {@code --two-way}, the other groups of these topics. Each moves if it has stopped and nothing refuses it, and otherwise stays. */
+    Set<String> optional(Collection<String> finishing) {
+        Set<String> groups = new TreeSet<>(twoWay ? source.watch().groups().within(finishing).keySet() : Set.of());
+        groups.removeAll(required(finishing));
+        return groups;
+    }
+
+    /** Those whose offsets the last {@link #set} has found on the target. */
+    Set<String> moved() {
+        return moved;
+    }
+
     /**
-     * Why a named group cannot run on the target.
+     * Why a required group cannot run on the target.
      *
      * @param stays whether a topic will not be writable there, without the operator having said so
      */
-    List<Finding> refusals(Applications applications, Predicate<String> stays) {
+    List<Finding> refusals(List<String> finishing, Applications applications, Predicate<String> stays) {
         Set<String> copied = stored.copiedTopics();
-        List<Finding> refusals = new ArrayList<>();
-        for (String name : move.request().groups()) {
-            GroupReader.Group group = source.watch().groups().get(name);
-            String named = "the group " + Printable.of(name);
-            if (group.within(copied).isEmpty()) {
-                if (!stored.groups().containsKey(name)) {
-                    refusals.add(
-                            Code.NO_GROUP.of(
-                                    null,
-                                    named
-                                            + " has neither offsets nor members in the source's topics of this move. Check --groups"));
-                }
-                continue;
-            } else if (!Relay.canExclude(name)) {
-                refusals.add(Code.ERROR.of(null, named + " has too long a name to move before its topics"));
-            }
-            writes.put(name, applications.writtenBy(name));
-            List<String> missing = group.topics().stream()
-                    .filter(topic -> !copied.contains(topic) && !move.isExcluded(topic))
-                    .sorted()
-                    .toList();
-            List<String> written = writes.get(name).stream().filter(stays).toList();
-            if (!missing.isEmpty()) {
-                refusals.add(
-                        Code.APPLICATION_SPLIT.of(
-                                null,
-                                named + " also reads " + Printable.list(missing, Printable::of, 20)
-                                        + ", which this move does not copy. Add those to the move, or name them in --exclude if it does not need them"));
-            }
-            if (!written.isEmpty()) {
-                refusals.add(
-                        Code.APPLICATION_SPLIT.of(
-                                null,
-                                "the application of " + named + " writes to "
-                                        + Printable.list(written, Printable::of, 20)
-                                        + ", and nobody may write to the target's topic before it has finished. Add those to --topics"));
-            }
-        }
-        return refusals;
+        applications.all().stream()
+                .filter(application -> application.group() != null)
+                .forEach(application -> writes.put(application.group(), List.copyOf(application.writes())));
+        optional(finishing).stream().filter(name -> refusals(name, copied, stays).isEmpty()).forEach(movable::add);
+        return required(finishing).stream()
+                .filter(name -> move.request().groups().contains(name) || !hasSwitched(name))
+                .flatMap(name -> refusals(name, copied, stays).stream())
+                .toList();
     }
 
-    /** The topics that the named groups read. Their fillers must be gone, so their copy must have caught up. */
-    Set<String> neededTopics() {
-        if (move.request().groups().isEmpty()) {
+    private boolean hasSwitched(String group) {
+        return stored.groups().getOrDefault(group, StoredMove.Group.NEW).switched();
+    }
+
+    private List<Finding> refusals(String name, Set<String> copied, Predicate<String> stays) {
+        GroupReader.Group group = source.watch().groups().get(name);
+        String named = "the group " + Printable.of(name);
+        List<String> missing = group.topics().stream()
+                .filter(topic -> !copied.contains(topic) && !move.isExcluded(topic))
+                .sorted()
+                .toList();
+        List<String> written = writes.getOrDefault(name, List.of()).stream().filter(stays).toList();
+        if (group.topics().stream().noneMatch(stored::knows)) {
+            return stored.groups().containsKey(name)
+                    ? List.of()
+                    : List.of(Code.NO_GROUP.of(null, named + " has neither offsets nor members in the source's topics of this move. Check --groups"));
+        } else if (!Relay.canExclude(name)) {
+            return List.of(Code.ERROR.of(null, named + " has too long a name to move by itself"));
+        } else if (!written.isEmpty()) {
+            return List.of(Code.APPLICATION_SPLIT.of(
+                    null,
+                    "the application of " + named + " writes to " + Printable.list(written, Printable::of, 20)
+                            + ", and nobody may write to the target's topic before it has finished. Add those to --topics"));
+        }
+        return missing.isEmpty()
+                ? List.of()
+                : List.of(Code.APPLICATION_SPLIT.of(
+                        null,
+                        named + " also reads " + Printable.list(missing, Printable::of, 20) + ", which nothing copies to the target. "
+                                + (missing.stream().allMatch(stored::knows) ? "Add those to --topics, or finish them with --two-way" : "Add those to the move")
+                                + ", or name them in --exclude if it does not need them"));
+    }
+
+    /** The topics that the groups read which have yet to move. Their fillers must be gone, so their copy must have caught up. */
+    Set<String> neededTopics(List<String> finishing) {
+        if (!move.request().finishes()) {
             return Set.of();
         }
         source.refreshGroups(false);
-        return topicsOf(move.request().groups());
+        return topicsOf(required(finishing).stream()
+                .filter(name -> move.request().groups().contains(name) || !hasSwitched(name))
+                .toList());
     }
 
     private SortedSet<String> topicsOf(Collection<String> groups) {
@@ -145,7 +185,12 @@ final class GroupSwitch {
 
     /** By the last reading of the source's groups. Once nothing keeps them from moving, it stores them, so that no handover sets their offsets. */
     Readiness await(Collection<String> finishing) {
-        Set<String> groups = groups(finishing);
+        Set<String> groups = required(finishing);
+        Set<String> optional = optional(finishing);
+        optional.stream().filter(Relay::canExclude).forEach(this::store);
+        optional.removeAll(source.watch().running(optional, !force));
+        optional.removeIf(name -> !movable.contains(name) || !isReadable(name, finishing));
+        groups.addAll(optional);
         if (groups.isEmpty()) {
             return Readiness.READY;
         }
@@ -153,9 +198,14 @@ final class GroupSwitch {
         List<Finding> refusals = new ArrayList<>();
         List<Finding> delays = new ArrayList<>();
         SortedMap<String, GroupPlace> due = new TreeMap<>();
+        Set<String> ready = new TreeSet<>();
         for (String name : groups) {
             GroupPlace place = stored.place(name, source.watch().groups(), onTarget, stored.copiedTopics());
             boolean forces = force && move.request().groups().contains(name);
+            if (optional.contains(name) && place.verdict() != GroupPlace.Verdict.MOVABLE) {
+                continue;
+            }
+            ready.add(name);
             switch (place.verdict()) {
                 case MOVED -> {}
                 case ACTIVE_ON_TARGET -> delays.add(ofGroup(StatusCode.HANDOVER_TARGET_GROUPS, name));
@@ -173,14 +223,27 @@ final class GroupSwitch {
         SortedSet<String> read = topicsOf(due.keySet());
         read.retainAll(Set.copyOf(stored.topicsIn(Stage.COPYING)));
         refusals.addAll(gaps.apply(List.copyOf(read)));
+        if (!source.watch().knows(due.keySet())) {
+            delays.add(Code.NO_PROGRESS.of(null, "the source's groups have not been read for long enough"));
+        }
         if (refusals.isEmpty()) {
             delays.addAll(awaitTopics(read, due.values()));
         }
-        Readiness readiness = new Readiness(due, refusals, source.watch().running(due.keySet(), !force), delays);
+        Readiness readiness = new Readiness(ready, due, refusals, source.watch().running(due.keySet(), !force), delays);
         if (readiness.isReady()) {
-            due.keySet().forEach(name -> move.changeGroup(name, group -> group.joining(joinedTopics(name))));
+            due.keySet().forEach(this::store);
         }
         return readiness;
+    }
+
+    /** An optional group does not wait for a further topic's copy. */
+    private boolean isReadable(String group, Collection<String> finishing) {
+        return topicsOf(List.of(group)).stream()
+                .allMatch(name -> finishing.contains(name) || !stored.isIn(name, Stage.COPYING) || stored.topics().get(name).read());
+    }
+
+    private void store(String name) {
+        move.changeGroup(name, group -> group.joining(joinedTopics(name)));
     }
 
     private List<String> joinedTopics(String group) {
@@ -228,6 +291,7 @@ final class GroupSwitch {
 
     /** Sets the offsets of ready groups. Returns whether a later reading of the source shows that they were the last ones. */
     boolean set(Readiness readiness) {
+        moved = readiness.groups();
         readiness.due().forEach((name, place) -> {
             boolean keeps = place.verdict() == GroupPlace.Verdict.ON_BOTH;
             move.changeGroup(name, group -> group.leaving(place.source(), keeps ? Map.of() : place.target()));

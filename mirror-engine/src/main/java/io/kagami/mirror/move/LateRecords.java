@@ -62,8 +62,8 @@ final class LateRecords {
         List<String> late = topics.stream()
                 .filter(topic -> receipts.containsKey(topic)
                         && !givenUp.contains(topic)
-                        && leftovers.lateOffsets(topic, receipts.get(topic).endOffsets()) > 0
-                        && !leftovers.isRecreated(topic, receipts.get(topic).endOffsets()))
+                        && leftovers.lateOffsets(topic, leftovers.commonEnds(receipts.get(topic))) > 0
+                        && !leftovers.isRecreated(topic, leftovers.commonEnds(receipts.get(topic))))
                 .toList();
         if (late.isEmpty()) {
             return late;
@@ -71,7 +71,7 @@ final class LateRecords {
         GroupReader.Listing onTarget =
                 GroupReader.read(move.target().wire(), group -> !move.stored().movesByItself(group));
         return new TargetCopies(move)
-                .own(Findings.without(late, leftovers.lostOnTarget(late)).stream()
+                .own(Findings.without(late, Leftovers.lostOnTarget(move, late)).stream()
                         .filter(topic -> isUnread(receipts.get(topic), onTarget))
                         .toList());
     }

@@ -1,8 +1,10 @@
 package io.kagami.mirror.move;
 
+import io.kagami.mirror.move.StoredMove.Stage;
 import io.kagami.mirror.move.StoredMove.Written;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.blocking.Offsets;
+import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.move.Finding;
 import io.kagami.protocol.move.Finding.Code;
 import io.kagami.protocol.move.Finding.Fix;
@@ -22,8 +24,18 @@ import org.apache.kafka.common.TopicPartition;
 record Leftovers(MoveContext move, SourceReader source) {
     /** The offsets that the source has got since. In a topic that was recreated there, those are all. */
     long lateOffsets(String name, List<Long> finishedEnds) {
+        if (move.stored().isCopiedBack(name)) {
+            // That copy finds the records of others.
+            return 0;
+        }
         List<Long> ends = Side.byTopic(source.watch().ends(List.of(name))).getOrDefault(name, List.of());
         return isRecreated(name, finishedEnds) ? excess(List.of(), ends) : excess(finishedEnds, ends);
+    }
+
+    /** Those up to which both clusters have the same records. */
+    List<Long> commonEnds(Receipt receipt) {
+        StoredMove.Topic topic = move.stored().topics().get(receipt.topic());
+        return topic.stage() == Stage.FINISHED && !topic.finishedEnds().isEmpty() ? topic.finishedEnds() : receipt.endOffsets();
     }
 
     /** A cluster without topic IDs shows it only by a shorter log. */
@@ -58,7 +70,7 @@ record Leftovers(MoveContext move, SourceReader source) {
             boolean accepted = topic.losses().containsKey(Code.SOURCE_CHANGED.name());
             if (late > (accepted ? topic.lateOffsets() : 0)) {
                 found.add(Code.SOURCE_CHANGED.of(
-                        name, lack(name, late).text() + ". Stop its producers on the source, and repeat --finish"));
+                        name, lack(name, late).text() + ". Stop its producers on the source, and repeat " + move.finishOption()));
             }
         }
         return found;
@@ -70,12 +82,13 @@ record Leftovers(MoveContext move, SourceReader source) {
         Set<String> known = finished.stream()
                 .filter(name -> !stored.topics().get(name).finishedEnds().isEmpty())
                 .collect(Collectors.toSet());
+        Set<String> oneWay = known.stream().filter(name -> !stored.isCopiedBack(name)).collect(Collectors.toSet());
         Set<String> copied = stored.copiedTopics();
         List<Finding> found = new ArrayList<>();
         source.watch().groups().groups().forEach((name, group) -> {
             StoredMove.Group moved = stored.groups().getOrDefault(name, StoredMove.Group.NEW);
-            boolean byItself = moved.byItself() && moved.switched();
-            group.within(byItself ? copied : known).offsets().entrySet().stream()
+            // A group that has not moved may read a topic that is copied back.
+            group.within(!moved.switched() ? oneWay : moved.byItself() ? copied : known).offsets().entrySet().stream()
                     .filter(offset -> !offset.getValue().equals(moved.left().get(offset.getKey())))
                     .map(offset -> offset.getKey().topic())
                     .filter(wanted)
@@ -86,7 +99,7 @@ record Leftovers(MoveContext move, SourceReader source) {
     }
 
     /** The topics that the target has lost, whole or at their end. */
-    List<Finding> lostOnTarget(Collection<String> finished) {
+    static List<Finding> lostOnTarget(MoveContext move, Collection<String> finished) {
         if (finished.isEmpty()) {
             return List.of();
         }

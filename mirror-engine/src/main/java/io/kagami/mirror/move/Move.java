@@ -7,6 +7,7 @@ import io.kagami.mirror.operation.Runner;
 import io.kagami.mirror.ports.InternalRecords;
 import io.kagami.protocol.Transports;
 import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.move.MoveRequest;
 import io.kagami.protocol.move.MoveRequest.Option;
 import io.kagami.protocol.move.MoveView;
@@ -16,6 +17,7 @@ import io.kagami.protocol.move.Route;
 import io.kagami.protocol.platform.Platform;
 import io.netty.channel.EventLoopGroup;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -23,6 +25,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 
 /** Runs the commands of one process: locks the move's directory, connects to the clusters, and has a {@link Runner} take the steps of each. */
 public final class Move implements Mover {
@@ -53,14 +56,14 @@ public final class Move implements Mover {
                     request.changesNothing() ? MoveDirectory.scratch() : MoveDirectory.lock(request.dir())) {
                 StoredMove stored = request.dir() == null ? new StoredMove() : MoveDirectory.read(request.dir());
                 process = new MoveProcess(
-                        directory, stored, new BufferNode(nodes, directory, stored, request, source, target, view));
+                        directory, stored, new BufferNode(nodes, directory, stored, request, source, target, view), new BufferNode(nodes, directory, stored.opposite(), request, target, source, view));
                 try {
-                    return takeSteps(new MoveContext(request, source, target, process, records, view), () -> false);
+                    return takeSteps(MoveContext.of(request, source, target, process, records, view), () -> false);
                 } finally {
                     process.close();
-                    if (!stored.hasOpenTopics()) {
-                        directory.forgetCredentials();
-                    }
+                    Stream.of(stored, stored.opposite())
+                            .filter(direction -> !direction.hasOpenTopics())
+                            .forEach(direction -> directory.forgetCredentials(direction.isBack()));
                 }
             }
         });
@@ -74,7 +77,7 @@ public final class Move implements Mover {
         return connected(
                 request,
                 (source, target) ->
-                        takeSteps(new MoveContext(request, source, target, process, records, view), cancelled));
+                        takeSteps(MoveContext.of(request, source, target, process, records, view), cancelled));
     }
 
     /** Empty unless the process follows, and has read both clusters. Any thread may call it. */
@@ -97,10 +100,12 @@ public final class Move implements Mover {
     private Outcome takeSteps(MoveContext move, BooleanSupplier cancelled) {
         try (MoveProcess.Turn turn = move.turn()) {
             End end = awaitEnd(move, cancelled);
-            turn.take();
             Outcome outcome = move.outcome(end);
             if (!outcome.receipts().isEmpty()) {
                 move.writeReceipt(end.errors());
+                if (outcome.receipts().stream().map(Receipt::topic).anyMatch(move.stored().resumed()::containsKey)) {
+                    move.reversed().writeReceipt(List.of());
+                }
             }
             return outcome;
         }

@@ -33,6 +33,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
@@ -58,7 +59,7 @@ final class MoveContext {
     /** The topics that this command has finished. */
     private final List<String> finished = new ArrayList<>();
 
-    /** The named groups, once they have moved. */
+    /** The groups that have moved by themselves. */
     private List<String> movedGroups = List.of();
 
     /** Null unless the operator has been shown one. */
@@ -66,26 +67,44 @@ final class MoveContext {
 
     private PlanSummary summary;
 
-    MoveContext(
-            MoveRequest request,
-            Side source,
-            Side target,
-            MoveProcess process,
-            InternalRecords records,
-            MoveView view) {
+    /** For the direction that the command is about. */
+    static MoveContext of(MoveRequest request, Side old, Side next, MoveProcess process, InternalRecords records, MoveView view) {
+        MoveContext forward = new MoveContext(request, old, next, process, process.newTurn(), false, records, view);
+        return request.isBack() ? forward.reversed() : forward;
+    }
+
+    private MoveContext(
+            MoveRequest request, Side source, Side target, MoveProcess process, MoveProcess.Turn turn, boolean back, InternalRecords records, MoveView view) {
         this.request = request;
         this.source = source;
         this.target = target;
         this.process = process;
-        this.turn = process.newTurn();
+        this.turn = turn;
         this.directory = process.directory();
-        this.stored = process.stored();
-        this.node = process.node();
+        this.stored = process.stored(back);
+        this.node = process.node(back);
         this.records = records;
         this.view = view;
-        this.scope = request.movesOnlyGroups()
-                ? name -> false
-                : request.narrows() ? request.selection().filter() : name -> true;
+        this.scope = request.movesOnlyGroups() ? name -> false : request.narrows() ? request.selection().filter() : name -> true;
+    }
+
+    /** The same command in the opposite direction, with an outcome of its own. */
+    MoveContext reversed() {
+        return new MoveContext(request, target, source, process, turn, !stored.isBack(), records, view);
+    }
+
+    MoveContext forward() {
+        return stored.isBack() ? reversed() : this;
+    }
+
+    /** The option that finishes this direction. */
+    String finishOption() {
+        return stored.isBack() ? "--roll-back" : "--finish";
+    }
+
+    /** Findings speak of the source and the target of their direction, and their remedies must not delete the original. */
+    List<Finding> worded(List<Finding> findings) {
+        return stored.isBack() ? findings.stream().map(Findings::ofCopyBack).toList() : findings;
     }
 
     MoveProcess process() {
@@ -135,7 +154,7 @@ final class MoveContext {
 
     void show(Plan made, Applications applications) {
         plan = made;
-        summary = made.summary(applications.sets(made.forecast().topics().stream().map(SourceTopic::name).toList(), Applications.Application::topics));
+        summary = made.summary(applications.sets(made.forecast().topics().stream().map(SourceTopic::name).toList(), Applications.Application::topics), Continuation.needs(source, made.admitted()));
         view.plan(summary, stored.topics().size());
         warnings.addAll(made.warnings());
     }
@@ -173,7 +192,7 @@ final class MoveContext {
 
     /** Whether the operator has said that the topic stays on the source. */
     boolean isExcluded(String topic) {
-        return request.selection().excluded().or(stored.selection().excluded()).test(topic);
+        return request.selection().excluded().or(stored.forward().selection().excluded()).test(topic);
     }
 
     List<String> finishedInScope() {
@@ -193,9 +212,9 @@ final class MoveContext {
 
     /** A finish may also name a topic that is about to join. */
     void requireKnown() {
-        Predicate<String> joins = stored.selection().filter();
+        Predicate<String> joins = stored.joins();
         List<String> unknown = request.selection().names().stream()
-                .filter(name -> !stored.topics().containsKey(name))
+                .filter(name -> request.finishes() ? !stored.knows(name) : !stored.topics().containsKey(name))
                 .filter(name -> request.has(Option.ABANDON)
                         || request.has(Option.START_OVER)
                         || !joins.test(name)
@@ -206,7 +225,7 @@ final class MoveContext {
         }
     }
 
-    Planner planner() {
+    Planner planner(boolean acceptsMarkers) {
         return new Planner(
                 source,
                 target,
@@ -214,7 +233,7 @@ final class MoveContext {
                 name -> stored.topics().containsKey(name)
                         ? stored.topics().get(name).written()
                         : Written.UNKNOWN,
-                request.has(Option.ACCEPT_MARKERS),
+                acceptsMarkers,
                 stored.bytesPerSecond(request));
     }
 
@@ -229,18 +248,18 @@ final class MoveContext {
      */
     Predicate<String> staying(Predicate<String> settled) {
         Set<String> onTarget = target.userTopics().topics().keySet();
-        return name -> !settled.test(name) && (stored.topics().containsKey(name) || !onTarget.contains(name));
+        return name -> !settled.test(name) && (stored.knows(name) || !onTarget.contains(name));
     }
 
     /** Prints each failure once, and returns all. Unlike a warning, it is no part of the outcome if it passes. */
     List<Finding> report(List<Finding> failures) {
-        view.warn(failures.stream().filter(reported::add).toList());
+        view.warn(worded(failures.stream().filter(reported::add).toList()));
         return failures;
     }
 
     /** Prints each warning once. */
     void warn(Collection<Finding> found) {
-        view.warn(found.stream().filter(warnings::add).toList());
+        view.warn(worded(found.stream().filter(warnings::add).toList()));
     }
 
     void store() {
@@ -248,7 +267,9 @@ final class MoveContext {
     }
 
     void define(Selection selection, boolean copiesAcls) {
-        stored.define(route(), selection, copiesAcls);
+        if (!stored.isBack()) {
+            stored.define(route(), selection, copiesAcls);
+        }
         stored.throttle(stored.bytesPerSecond(request));
         store();
     }
@@ -265,7 +286,9 @@ final class MoveContext {
                         .putIfAbsent(
                                 topic.name(),
                                 new StoredMove.Topic(Stage.COPYING, bytesPerOffset, urgent.contains(topic.name())));
-                stored.starts().compute(topic.name(), (name, earlier) -> accepted.starts().get(name));
+                if (!stored.resumed().containsKey(topic.name())) {
+                    stored.starts().compute(topic.name(), (name, earlier) -> accepted.starts().get(name));
+                }
             }
         }
         accepted.warnings().stream()
@@ -321,31 +344,41 @@ final class MoveContext {
         List<String> topics = receipts.stream().map(Receipt::topic).toList();
         if (!topics.isEmpty() || !groups.isEmpty()) {
             createAcls(topics);
-            groups.forEach(name -> stored.groups().computeIfPresent(name, (same, group) -> group.afterSwitch()));
-            storeSwitch(receipts, others);
+            movedGroups = groups.stream()
+                    .filter(name -> request.groups().contains(name) || !stored.groups().get(name).switched())
+                    .toList();
+            groups.forEach(this::switchGroup);
+            noteSwitch(receipts, others);
+            stored.opposite().setStage(topics, Stage.RETURNED);
+            if (request.has(Option.TWO_WAY)) {
+                topics.forEach(stored.opposite()::resume);
+            }
+            store();
             finished.addAll(topics);
-            movedGroups = request.groups();
+        }
+    }
+
+    private void switchGroup(String name) {
+        StoredMove.Group group = stored.groups().computeIfPresent(name, (same, before) -> before.afterSwitch());
+        if (group != null) {
+            stored.opposite().groups().computeIfPresent(name, (same, before) -> before.afterReturn(group.joined()));
         }
     }
 
     /** A directory of format 10 has the end offsets only in its node. Its late commits count from now. */
-    void adoptReceipts(GroupReader.Listing groups) {
+    void adoptReceipts(Supplier<GroupReader.Listing> groups) {
         List<String> topics = stored.topicsIn(Stage.FINISHED).stream()
                 .filter(name -> stored.topics().get(name).finishedEnds().isEmpty())
                 .toList();
         if (!topics.isEmpty()) {
-            storeSwitch(
-                    topics.stream()
-                            .map(relay().receipts()::get)
-                            .filter(Objects::nonNull)
-                            .toList(),
-                    groups);
+            noteSwitch(topics.stream().map(relay().receipts()::get).filter(Objects::nonNull).toList(), groups.get());
+            store();
         }
     }
 
-    private void storeSwitch(List<Receipt> receipts, GroupReader.Listing groups) {
+    private void noteSwitch(List<Receipt> receipts, GroupReader.Listing groups) {
         receipts.forEach(receipt ->
-                stored.topics().compute(receipt.topic(), (name, topic) -> topic.finishedAt(receipt.endOffsets())));
+                stored.topics().compute(receipt.topic(), (name, topic) -> topic.finishedAt(receipt.endOffsets(), receipt.stoppedAtMs())));
         groups.offsets(receipts.stream().map(Receipt::topic).toList())
                 .forEach((name, offsets) -> stored.groups()
                         .put(
@@ -354,7 +387,6 @@ final class MoveContext {
                                         .getOrDefault(name, StoredMove.Group.NEW)
                                         .leaving(offsets, Map.of())
                                         .afterSwitch()));
-        store();
     }
 
     /** @param finishing topics that count as finished */
@@ -382,9 +414,9 @@ final class MoveContext {
     void writeReceipt(List<Finding> errors) {
         List<String> topics = stored.topicsIn(Stage.FINISHED);
         if (topics.isEmpty()) {
-            directory.deleteReceipt();
+            directory.deleteReceipt(stored.isBack());
         } else {
-            directory.writeReceipt(OutcomeJson.of(outcome(new End(State.FINISHED, topics, Users.NONE, errors), null)));
+            directory.writeReceipt(stored.isBack(), OutcomeJson.of(outcome(new End(State.FINISHED, topics, Users.NONE, errors), null)));
         }
     }
 
@@ -405,18 +437,23 @@ final class MoveContext {
                 stored.topicsIn(Stage.COPYING).stream()
                         .filter(Predicate.not(Set.copyOf(topics)::contains))
                         .toList(),
+                stored.topicsIn(Stage.FINISHED),
                 shown,
                 receipts,
                 movedGroups,
+                stored.groups().keySet().stream()
+                        .filter(name -> !stored.groups().get(name).switched()
+                                && !Collections.disjoint(stored.groups().get(name).joined(), moved))
+                        .toList(),
                 end.status(),
                 end.users(),
-                end.errors(),
-                Stream.of(
+                worded(end.errors()),
+                worded(Stream.of(
                                 warnings.stream(),
                                 stored.losses(moved).stream(),
                                 receipts.stream().flatMap(Findings::remaining))
                         .flatMap(Function.identity())
                         .distinct()
-                        .toList());
+                        .toList()));
     }
 }

@@ -24,8 +24,12 @@ final class MoveDirectory implements AutoCloseable {
     private static final String STATE = "move.json";
     private static final String RECEIPT = "receipt.json";
     private static final String NODE = "buffer";
+    private static final String RECEIPT_BACK = "rollback.json";
+    private static final String NODE_BACK = "buffer-back";
     private static final String KEY = "mirror-secrets.key";
     private static final String LOG = "move.log";
+
+    private static final Set<PosixFilePermission> OWNER_ONLY = PosixFilePermissions.fromString("rwx------");
 
     private final Path path;
 
@@ -65,12 +69,9 @@ final class MoveDirectory implements AutoCloseable {
                 force(directory.path.getParent());
             }
             directory.dropUnaccepted();
-            Files.createDirectories(directory.node());
-            Set<PosixFilePermission> ownerOnly = PosixFilePermissions.fromString("rwx------");
-            Files.setPosixFilePermissions(directory.node(), ownerOnly);
             // The directory itself may be a mount point of another owner.
-            if (Files.getOwner(path).equals(Files.getOwner(directory.node()))) {
-                Files.setPosixFilePermissions(path, ownerOnly);
+            if (Files.getOwner(path).equals(Files.getOwner(directory.node(false)))) {
+                Files.setPosixFilePermissions(path, OWNER_ONLY);
             }
             return directory;
         } catch (IOException e) {
@@ -120,7 +121,7 @@ final class MoveDirectory implements AutoCloseable {
     static StoredMove read(Path path) {
         Path file = path.resolve(STATE);
         try {
-            return StoredMove.parse(Files.readString(file));
+            return MoveJson.parse(Files.readString(file));
         } catch (NoSuchFileException e) {
             return new StoredMove();
         } catch (IOException e) {
@@ -134,11 +135,11 @@ final class MoveDirectory implements AutoCloseable {
     }
 
     void write(StoredMove state) {
-        replace(STATE, state.toJson());
+        replace(STATE, MoveJson.of(state));
     }
 
-    void writeReceipt(OutcomeJson receipt) {
-        replace(RECEIPT, receipt);
+    void writeReceipt(boolean back, OutcomeJson receipt) {
+        replace(back ? RECEIPT_BACK : RECEIPT, receipt);
     }
 
     private void replace(String name, Object json) {
@@ -167,13 +168,22 @@ final class MoveDirectory implements AutoCloseable {
         return path.resolve(NODE);
     }
 
-    /** Deletes the key with which the node has encrypted them. Each command gives them to the node again. */
-    void forgetCredentials() {
-        delete(node().resolve(KEY));
+    /** Creates the directory of a direction's node. */
+    Path node(boolean back) {
+        try {
+            return Files.setPosixFilePermissions(Files.createDirectories(back ? path.resolve(NODE_BACK) : node()), OWNER_ONLY);
+        } catch (IOException e) {
+            throw unusable(path, e);
+        }
     }
 
-    void deleteReceipt() {
-        delete(path.resolve(RECEIPT));
+    /** Deletes the key with which the node has encrypted them. Each command gives them to the node again. */
+    void forgetCredentials(boolean back) {
+        delete(path.resolve(back ? NODE_BACK : NODE).resolve(KEY));
+    }
+
+    void deleteReceipt(boolean back) {
+        delete(path.resolve(back ? RECEIPT_BACK : RECEIPT));
     }
 
     private void delete(Path file) {
@@ -189,10 +199,10 @@ final class MoveDirectory implements AutoCloseable {
     }
 
     /** The free space, and what the node takes already. */
-    long room() {
+    long room(boolean back) {
         try {
             long buffered = 0;
-            for (Path file : files(node())) {
+            for (Path file : files(node(back))) {
                 buffered += file.toString().endsWith(".log") ? Files.size(file) : 0;
             }
             return Files.getFileStore(path).getUsableSpace() + buffered;

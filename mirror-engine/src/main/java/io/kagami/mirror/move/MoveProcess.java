@@ -51,6 +51,7 @@ public final class MoveProcess {
     private final MoveDirectory directory;
     private final StoredMove stored;
     private final BufferNode node;
+    private final BufferNode backNode;
     private final AtomicReference<CompletableFuture<Void>> lastTurn =
             new AtomicReference<>(CompletableFuture.completedFuture(null));
     private volatile boolean closed;
@@ -59,7 +60,8 @@ public final class MoveProcess {
     /** Null unless the process follows. */
     private volatile Reading reading;
 
-    MoveProcess(MoveDirectory directory, StoredMove stored, BufferNode node) {
+    MoveProcess(MoveDirectory directory, StoredMove stored, BufferNode node, BufferNode backNode) {
+        this.backNode = backNode;
         this.directory = directory;
         this.stored = stored;
         this.node = node;
@@ -69,12 +71,12 @@ public final class MoveProcess {
         return directory;
     }
 
-    StoredMove stored() {
-        return stored;
+    StoredMove stored(boolean back) {
+        return back ? stored.opposite() : stored;
     }
 
-    BufferNode node() {
-        return node;
+    BufferNode node(boolean back) {
+        return back ? backNode : node;
     }
 
     Turn newTurn() {
@@ -107,5 +109,6 @@ public final class MoveProcess {
     void close() {
         closed = true;
         node.close();
+        backNode.close();
     }
 }

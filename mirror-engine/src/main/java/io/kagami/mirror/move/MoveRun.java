@@ -14,22 +14,23 @@ import java.util.function.BooleanSupplier;
 /** Takes the steps of one {@link MoveState}. Each waits for its responses, so the loop must be the move's own. */
 final class MoveRun implements Steps<MoveState> {
     private final MoveContext move;
+    private final SourceReader source;
     private final Acceptance acceptance;
     private final Copy copy;
     private final Finish finish;
     private final LateRecords late;
     private final Confirmation confirmation;
-    private final Status status;
+    private final Watch watch;
 
     MoveRun(MoveContext move) {
-        SourceReader source = new SourceReader(move.source(), move.stored()::movesByItself);
+        this.source = new SourceReader(move.source(), move.stored()::movesByItself);
         this.move = move;
         this.acceptance = new Acceptance(move, source);
         this.late = new LateRecords(move, source);
         this.copy = new Copy(move, source, late);
         this.finish = new Finish(move, source);
         this.confirmation = new Confirmation(move, source);
-        this.status = new Status(move, source);
+        this.watch = new Watch(move, source, copy);
     }
 
     @Override
@@ -60,20 +61,21 @@ final class MoveRun implements Steps<MoveState> {
         List<String> topics = state.round().next();
         return switch (state.step()) {
             case IDENTIFY -> state.afterIdentification(acceptance.identify());
-            case REPORT -> state.endWith(status.report());
+            case REPORT -> state.endWith(new Status(move, source).report());
             case ABANDON -> state.endWith(new Abandonment(move).run());
             case ASK_TO_START_OVER -> state.afterAskingToStartOver(new StartOver(move).ask());
             case PLAN -> state.afterPlan(acceptance.plan());
-            case PREPARE -> {
+            case RESUME -> state.afterResumption(acceptance.resume());
+ case PREPARE -> {
                 copy.prepare();
-                yield state.afterPreparation(Pauses.nowMs());
+                yield state.afterPreparation(move.process().isFollowed(), Pauses.nowMs());
             }
             case COPY ->
-                copy.read(state.awaitsApplications(), finish.groups())
+                copy.read(state.awaitsApplications(), finish.groups()::neededTopics, finish.groups()::isNeeded)
                         .map(copied -> state.afterCopy(copied, move.view().mayPrompt(), Pauses.nowMs()))
                         .orElseGet(() -> state.again(Pauses.nowMs()));
             case WATCH -> {
-                status.watch(copy);
+                watch.run();
                 yield state.again(Pauses.nowMs());
             }
             case AWAIT_OPERATOR -> state.afterOperator(finish.askOperator(), finish.showUsers(wanted), Pauses.nowMs());
@@ -92,7 +94,7 @@ final class MoveRun implements Steps<MoveState> {
             case MOVE_GROUPS -> state.afterGroups(finish.moveGroups(wanted), Pauses.nowMs());
             case CONFIRM ->
                 state.afterConfirmation(
-                        confirmation.conclude(wanted, finish.groups().groups(wanted), finish.hasHandedOver()),
+                        confirmation.conclude(wanted, finish.groups().moved(), finish.hasHandedOver()),
                         Pauses.nowMs());
             case GIVE_UP ->
                 state.afterGivingUp(late.giveUpAll(state.end().errors().getFirst()), Pauses.nowMs());

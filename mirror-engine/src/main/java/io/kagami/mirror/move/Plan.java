@@ -44,7 +44,7 @@ record Plan(
     }
 
     /** @param sets of topics that no application joins */
-    PlanSummary summary(List<List<String>> sets) {
+    PlanSummary summary(List<List<String>> sets, List<String> rollbackNeeds) {
         Set<String> urgent = forecast.urgentNames();
         List<PlanSummary.Topic> topics = forecast.topics().stream()
                 .map(topic -> new PlanSummary.Topic(
@@ -61,7 +61,7 @@ record Plan(
                 acls,
                 forecast.durationMs(),
                 forecast.roundTripMs(),
-                forecast.bytesPerSecond(), shares(topics, sets), warnings);
+                forecast.bytesPerSecond(), shares(topics, sets), rollbackNeeds, warnings);
     }
 
     /** Gives each set, the largest first, to the directory that has the least so far. */

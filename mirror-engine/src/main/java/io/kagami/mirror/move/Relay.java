@@ -262,8 +262,16 @@ final class Relay {
         return send(PrivateApi.START_MIRROR_TOPICS, SOURCE, topics, null);
     }
 
-    /** Drops a topic that is not pushed, with its start offsets. */
+    /** Drops a topic with its start offsets, and leaves the target as it is. */
     void forget(String topic) {
+        Topic before = topics().getOrDefault(topic, Topic.ABSENT);
+        if (!before.exists()) {
+            return;
+        } else if (before.isPushed()) {
+            Findings.failures(endPush(List.of(topic), true), List.of(topic)).forEach(failure -> {
+                throw new Refused("The buffer cannot drop " + topic + ": " + failure.text());
+            });
+        }
         try {
             node.deleteTopic(topic).toCompletableFuture().join();
         } catch (CompletionException e) {

@@ -13,6 +13,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 
 /** Tells from successive readings of the source who still uses its topics. */
@@ -117,14 +118,20 @@ final class SourceWatch {
         return new Users(written, List.copyOf(names));
     }
 
-    /** Those of the groups of which the readings do not prove that they have stopped. */
+    /** Those of the groups that have members, or still commit. */
     List<String> running(Collection<String> names, boolean patient) {
         return names.stream()
-                .filter(name -> groups.get(name).topics().stream()
-                        .flatMap(topic -> use(topic).stream())
-                        .anyMatch(
-                                use -> !use.knowsGroups() || use.groups(patient).contains(name)))
+                .filter(name -> usesOf(name).anyMatch(use -> use.groups(patient).contains(name)))
                 .toList();
+    }
+
+    /** Whether the readings are enough to show if these groups run. */
+    boolean knows(Collection<String> names) {
+        return names.stream().flatMap(this::usesOf).allMatch(TopicUse::knowsGroups);
+    }
+
+    private Stream<TopicUse> usesOf(String group) {
+        return groups.get(group).topics().stream().flatMap(topic -> use(topic).stream());
     }
 
     /** Those that move with their topics. */

@@ -37,6 +37,15 @@ record StartOver(MoveContext move) {
         if (names.isEmpty()) {
             throw new Refused("No topic of the move matches --topics. Nothing was changed.");
         }
+        List<String> copiedBack = names.stream().filter(move.stored()::isCopiedBack).toList();
+        if (move.stored().isBack() || !copiedBack.isEmpty()) {
+            return Optional.of(End.refused(
+                    names,
+                    (move.stored().isBack() ? names : copiedBack).stream()
+                            .map(name -> Code.TARGET_TOPIC_USED.of(
+                                    name, "the topic is on its way back to the old cluster, and neither cluster's may be deleted", Fix.END_COPY_BACK))
+                            .toList()));
+        }
         Set<String> onSource = move.source().existing(names).topics().keySet();
         List<String> gone =
                 names.stream().filter(name -> !onSource.contains(name)).toList();
@@ -89,10 +98,11 @@ record StartOver(MoveContext move) {
         without(names, failures).forEach(name -> delete(name).ifPresent(failures::add));
         // The new copy is whole, because the source may have another topic by now.
         for (String name : without(names, failures)) {
-            if (move.stored().starts().containsKey(name) && topics.remove(name) != null) {
+            if (move.stored().fetchStarts().containsKey(name) && topics.remove(name) != null) {
                 relay.forget(name);
             }
             move.stored().starts().remove(name);
+            move.stored().resumed().remove(name);
         }
         List<String> paused = where(without(names, failures), topics, Relay.Topic::paused);
         failures.addAll(Findings.failures(relay.resume(paused), paused));

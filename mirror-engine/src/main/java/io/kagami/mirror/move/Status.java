@@ -1,5 +1,6 @@
 package io.kagami.mirror.move;
 
+import io.kagami.mirror.core.ByteRate;
 import io.kagami.mirror.move.Applications.Application;
 import io.kagami.mirror.move.StoredMove.Stage;
 import io.kagami.mirror.move.core.End;
@@ -29,15 +30,9 @@ import org.apache.kafka.common.TopicPartition;
 
 /** Reads on both clusters where the topics and the applications are. It changes neither. */
 final class Status {
-    private static final long WATCH_EVERY_MS = 2_000;
-
     private final MoveContext move;
     private final StoredMove stored;
     private final SourceReader source;
-    private final Pace pace = new Pace();
-
-    /** The problems of the last reading, without their texts, whose figures change. */
-    private Set<Finding> known = Set.of();
 
     Status(MoveContext move, SourceReader source) {
         this.move = move;
@@ -50,7 +45,7 @@ final class Status {
         if (stored.route() == null) {
             throw new Refused("The directory has no move.");
         }
-        source.refresh(stored.selection().filter().or(stored.topics()::containsKey), false);
+        source.refresh(stored.joins().or(stored::knows), false);
         Applications applications = move.applications(source.readGroups());
         Map<String, List<Writer>> writers = new SourceProducers(move.source())
                 .writers(
@@ -65,63 +60,51 @@ final class Status {
         return new End(State.STATUS, List.copyOf(stored.topics().keySet()), Users.NONE, problems, status);
     }
 
-    /** For {@code --follow}. It prints each problem when it begins, and leaves out what takes many requests. */
-    void watch(Copy copy) {
-        pace.run(WATCH_EVERY_MS, () -> {
-            source.readAll();
-            move.adoptReceipts(source.watch().dependentGroups());
-            List<Finding> problems = new ArrayList<>(copy.failures());
-            MoveStatus status = read(Applications.NONE, Map.of(), copy::lagMs, problems);
-            move.process().onReading(new MoveProcess.Reading(status, problems, copy.failures(), Pauses.nowMs()));
-            move.view()
-                    .warn(problems.stream()
-                            .filter(problem -> !known.contains(kind(problem)))
-                            .toList());
-            known = problems.stream().map(Status::kind).collect(Collectors.toSet());
-            if (copy.hasCaughtUp()) {
-                move.view().following(status);
-            }
-        });
-    }
-
-    private static Finding kind(Finding problem) {
-        return new Finding(problem.code(), problem.topic(), problem.group(), "", Fix.NONE);
-    }
-
-    /** @param problems gets those that the clusters show */
-    private MoveStatus read(
-            Applications applications,
-            Map<String, List<Writer>> writers,
-            ToLongFunction<String> lagMs,
-            List<Finding> problems) {
-        List<String> finished = stored.topicsIn(Stage.FINISHED);
-        Leftovers leftovers = new Leftovers(move, source);
-        problems.addAll(leftovers.lateWrites(finished));
-        problems.addAll(leftovers.lateCommits(finished, name -> true));
-        List<MoveStatus.Group> groups = groups(applications, problems);
+    /**
+     * Leaves out what {@code applications} and {@code writers} lack, which takes many requests.
+     *
+     * @param problems gets those that the clusters show
+     */
+    MoveStatus read(
+            Applications applications, Map<String, List<Writer>> writers, ToLongFunction<String> lagMs, List<Finding> problems) {
+        problems.addAll(leftovers());
         Map<String, Long> lags = lags();
+        if (!stored.opposite().topics().isEmpty() || !stored.opposite().groups().isEmpty()) {
+            MoveContext reversed = move.reversed();
+            SourceReader onTarget = new SourceReader(reversed.source(), group -> false);
+            onTarget.refresh(stored::knows, false);
+            onTarget.readGroups();
+            Status back = new Status(reversed, onTarget);
+            problems.addAll(reversed.worded(back.leftovers()));
+            lags.putAll(back.lags());
+        }
+        List<MoveStatus.Group> groups = groups(applications, problems);
         List<MoveStatus.Topic> topics = stored.topics().keySet().stream()
-                .map(name -> switch (stored.topics().get(name).stage()) {
-                    case COPYING, REOPENED, STARTING_OVER ->
-                        new MoveStatus.Topic(
-                                name,
-                                MoveStatus.Stage.COPYING,
-                                lags.getOrDefault(name, -1L),
-                                lagMs.applyAsLong(name),
-                                writers.getOrDefault(name, List.of()));
-                    case FINISHED -> new MoveStatus.Topic(name, MoveStatus.Stage.FINISHED, 0, 0, List.of());
-                    case ABANDONED -> new MoveStatus.Topic(name, MoveStatus.Stage.ABANDONED, -1, -1, List.of());
-                })
+                .map(name -> stage(name).isCopied()
+                        ? new MoveStatus.Topic(
+                                name, stage(name), lags.getOrDefault(name, -1L), lagMs.applyAsLong(name), writers.getOrDefault(name, List.of()))
+                        : new MoveStatus.Topic(name, stage(name), -1, -1, List.of()))
                 .toList();
-        Applications onSource = applications.without(this::hasMovedByItself);
+        Applications onSource = applications.without(stored::hasMovedByItself);
         List<List<String>> together = onSource.sets(stored.topicsIn(Stage.COPYING), Application::writes).stream()
                 .filter(set -> set.size() > 1)
                 .toList();
-        return new MoveStatus(move.process().isFollowed(), topics, groups, together, next(onSource, groups, problems));
+        return new MoveStatus(move.process().isFollowed(), stored.bytesPerSecond() == ByteRate.UNLIMITED ? null : stored.bytesPerSecond(), topics, groups, together, next(onSource, groups, problems));
     }
 
-    private boolean hasMovedByItself(String group) {
-        return stored.movesByItself(group) && stored.groups().get(group).switched();
+    private MoveStatus.Stage stage(String topic) {
+        return switch (stored.topics().get(topic).stage()) {
+            case COPYING, REOPENED, STARTING_OVER -> MoveStatus.Stage.COPYING;
+            case FINISHED -> stored.isCopiedBack(topic) ? MoveStatus.Stage.TWO_WAY : MoveStatus.Stage.FINISHED;
+            case RETURNED -> MoveStatus.Stage.ROLLED_BACK;
+            case ABANDONED -> MoveStatus.Stage.ABANDONED;
+        };
+    }
+
+    private List<Finding> leftovers() {
+        List<String> finished = stored.topicsIn(Stage.FINISHED);
+        Leftovers leftovers = new Leftovers(move, source);
+        return Stream.concat(leftovers.lateWrites(finished).stream(), leftovers.lateCommits(finished, name -> true).stream()).toList();
     }
 
     /** It omits a topic of which a partition does not respond. */
@@ -145,7 +128,8 @@ final class Status {
 
     /** @param problems has the late commits, and gets the other groups that use the wrong cluster */
     private List<MoveStatus.Group> groups(Applications applications, List<Finding> problems) {
-        Set<String> copied = stored.copiedTopics();
+        Set<String> copied = stored.topics().keySet();
+        Set<String> oneWay = Set.copyOf(stored.oneWayTopics());
         Set<String> finished = Set.copyOf(stored.topicsIn(Stage.FINISHED));
         Map<String, GroupReader.Group> onSource = source.watch().groups().within(copied);
         Map<String, GroupReader.Group> onTarget =
@@ -156,8 +140,10 @@ final class Status {
         for (String name : union(onSource.keySet(), onTarget.keySet())) {
             GroupReader.Group old = onSource.getOrDefault(name, GroupReader.Group.NONE);
             GroupReader.Group next = onTarget.getOrDefault(name, GroupReader.Group.NONE);
-            boolean moved = hasMovedByItself(name) || finished.containsAll(old.topics());
-            boolean strays = moved ? !old.active().isEmpty() : !finished.containsAll(next.active());
+            boolean switched = stored.groups().getOrDefault(name, StoredMove.Group.NEW).switched();
+            boolean moved = stored.hasMovedByItself(name)
+                    || (!stored.hasReturned(name) && (switched ? finished : oneWay).containsAll(old.topics()));
+            boolean strays = moved ? !old.active().isEmpty() : !finished.containsAll(next.active()) || (stored.hasReturned(name) && !next.active().isEmpty());
             if (strays && !late.contains(name)) {
                 problems.add(
                         moved
@@ -186,13 +172,14 @@ final class Status {
     /** Readers go first, because they stop nobody else. */
     private List<String> next(Applications onSource, List<MoveStatus.Group> groups, List<Finding> problems) {
         List<String> open = stored.topicsIn(Stage.COPYING);
-        if (!problems.isEmpty() || !stored.hasOpenTopics()) {
+        if (!problems.isEmpty() || !(stored.hasOpenTopics() || stored.opposite().hasOpenTopics())) {
             return List.of();
         } else if (!move.process().isFollowed()) {
             return List.of("--follow");
         }
+        Set<String> copied = stored.copiedTopics();
         List<MoveStatus.Group> waiting = groups.stream()
-                .filter(group -> group.cluster() == Cluster.SOURCE)
+                .filter(group -> group.cluster() == Cluster.SOURCE && copied.containsAll(group.topics()))
                 .toList();
         Optional<String> reader = waiting.stream()
                 .filter(group -> group.writes().isEmpty())

@@ -11,6 +11,7 @@ import io.kagami.protocol.move.Selection;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -18,6 +19,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
@@ -26,10 +28,11 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.resource.PatternType;
 
-/** What a move remembers beside its node's metadata. It has no secret. */
+/**
+ * What a move remembers of one direction beside its node's metadata. It has no secret. The {@link #opposite} direction has the clusters swapped, and is in
+ * the same file, so that a topic or a group changes its cluster in one step.
+ */
 final class StoredMove {
-    private static final long VERSION = 2;
-
     /** Assumed for a topic that was empty. */
     static final double BYTES_PER_OFFSET = 100;
 
@@ -41,15 +44,39 @@ final class StoredMove {
         /** The operator has asked to delete the target's topic, and the copy has not begun again. */
         STARTING_OVER,
         ABANDONED,
-        FINISHED
+        /** Its writers are on the target. */
+        FINISHED,
+        /** Its writers are on the source, after a finish in the opposite direction, and nothing copies it. */
+        RETURNED
     }
+
+    /**
+     * A copy that continues a topic which the target has had before.
+     *
+     * @param ends by partition, up to which both clusters had the same records
+     * @param retention the target's own, or null until the node is ready for this copy
+     */
+    record Resumption(List<Long> ends, Retention retention) {}
+
+    /**
+     * How far both clusters have the same records of a finished topic.
+     *
+     * @param ends by partition
+     * @param atMs when its last copy has ended
+     */
+    record Common(List<Long> ends, long atMs) {
+        static final Common NONE = new Common(List.of(), 0);
+    }
+
+    /** Each is -1 if there is no limit. */
+    record Retention(long ms, long bytes) {}
 
     /**
      * @param urgent whether the source's retention threatens its records
      * @param lateOffsets those that the source has received after the finish, as a command has last reported them
      * @param losses by code, why the target lacks records, group offsets or configs. Every receipt repeats them.
      * @param read whether groups may read it on the target while it is copied
-     * @param finishedEnds by partition, the end offsets of its receipt; empty before that, and until a command has read the receipt of format 10
+     * @param common {@link Common#NONE} before its finish, and until a command has read the receipt of format 10
      */
     record Topic(
             Stage stage,
@@ -59,46 +86,50 @@ final class StoredMove {
             Map<String, String> losses,
             Written written,
             boolean read,
-            List<Long> finishedEnds) {
+            Common common) {
         Topic(Stage stage, double bytesPerOffset, boolean urgent) {
-            this(stage, bytesPerOffset, urgent, 0, Map.of(), Written.UNKNOWN, false, List.of());
+            this(stage, bytesPerOffset, urgent, 0, Map.of(), Written.UNKNOWN, false, Common.NONE);
         }
 
         /** A new copy has none of the old one's losses. */
         Topic in(Stage next) {
             return stage == Stage.STARTING_OVER && next == Stage.COPYING
                     ? new Topic(next, bytesPerOffset, urgent)
-                    : new Topic(next, bytesPerOffset, urgent, lateOffsets, losses, written, read, finishedEnds);
+                    : new Topic(next, bytesPerOffset, urgent, lateOffsets, losses, written, read, common);
         }
 
         Topic withReaders() {
-            return new Topic(stage, bytesPerOffset, urgent, lateOffsets, losses, written, true, finishedEnds);
+            return new Topic(stage, bytesPerOffset, urgent, lateOffsets, losses, written, true, common);
         }
 
-        Topic finishedAt(List<Long> ends) {
-            return new Topic(Stage.FINISHED, bytesPerOffset, urgent, lateOffsets, losses, written, read, ends);
+        List<Long> finishedEnds() {
+            return common.ends();
+        }
+
+        Topic finishedAt(List<Long> ends, long wallMs) {
+            return new Topic(Stage.FINISHED, bytesPerOffset, urgent, lateOffsets, losses, written, read, new Common(ends, wallMs));
         }
 
         Topic with(Written changed) {
-            return new Topic(stage, bytesPerOffset, urgent, lateOffsets, losses, changed, read, finishedEnds);
+            return new Topic(stage, bytesPerOffset, urgent, lateOffsets, losses, changed, read, common);
         }
 
         Topic withLoss(Finding loss) {
             Map<String, String> all = new TreeMap<>(losses);
             all.put(loss.code(), loss.text());
-            return new Topic(stage, bytesPerOffset, urgent, lateOffsets, all, written, read, finishedEnds);
+            return new Topic(stage, bytesPerOffset, urgent, lateOffsets, all, written, read, common);
         }
 
         /** The operator must accept the new number. */
         Topic withLateOffsets(long late) {
-            return new Topic(stage, bytesPerOffset, urgent, late, losses, written, read, finishedEnds)
+            return new Topic(stage, bytesPerOffset, urgent, late, losses, written, read, common)
                     .without(Finding.Code.SOURCE_CHANGED);
         }
 
         Topic without(Finding.Code loss) {
             Map<String, String> others = new TreeMap<>(losses);
             others.remove(loss.name());
-            return new Topic(stage, bytesPerOffset, urgent, lateOffsets, others, written, read, finishedEnds);
+            return new Topic(stage, bytesPerOffset, urgent, lateOffsets, others, written, read, common);
         }
     }
 
@@ -112,7 +143,9 @@ final class StoredMove {
 
         /** Whether a topic of the target has no other records, given that its push has ended. */
         boolean isAll(Uuid id, List<Long> found) {
-            return found.stream().allMatch(end -> end == 0) || (targetId.equals(id) && ends.equals(found));
+            // The source may have got an empty partition during the handover.
+            return found.stream().allMatch(end -> end == 0)
+                    || (targetId.equals(id) && Leftovers.excess(ends, found) == 0 && Leftovers.excess(found, ends) == 0);
         }
 
         /** Whether a command has died while it ended the push into this topic. Only the node then knows how far it had written. */
@@ -153,6 +186,11 @@ final class StoredMove {
             return new Group(byItself, switched, joined, all, onTarget);
         }
 
+        /** It has switched in the opposite direction, where it has joined these topics. */
+        Group afterReturn(List<String> topics) {
+            return new Group(true, false, joined, left, Map.of()).joining(topics);
+        }
+
         Group afterSwitch() {
             return new Group(byItself, true, joined, left, Map.of());
         }
@@ -166,6 +204,85 @@ final class StoredMove {
     private boolean copiesAcls;
     private final NavigableMap<String, Topic> topics = new TreeMap<>();
     private final Set<Acl> pendingAcls = new TreeSet<>();
+
+    private final Map<String, Resumption> resumed = new TreeMap<>();
+    private final StoredMove opposite;
+    private final boolean back;
+
+    StoredMove() {
+        this.back = false;
+        this.opposite = new StoredMove(this);
+    }
+
+    private StoredMove(StoredMove forward) {
+        this.back = true;
+        this.opposite = forward;
+    }
+
+    StoredMove opposite() {
+        return opposite;
+    }
+
+    boolean isBack() {
+        return back;
+    }
+
+    /** The direction from the old cluster to the new. Only it has the route, the selection, the rate and the ACLs. */
+    StoredMove forward() {
+        return back ? opposite : this;
+    }
+
+    /** By topic. */
+    Map<String, Resumption> resumed() {
+        return resumed;
+    }
+
+    /** Whether either direction has the topic. */
+    boolean knows(String topic) {
+        return topics.containsKey(topic) || opposite.topics.containsKey(topic);
+    }
+
+    /** Whether a topic that is new on the source joins the copy. */
+    Predicate<String> joins() {
+        return back ? name -> false : selection.filter();
+    }
+
+    boolean isIn(String topic, Stage... stages) {
+        return topics.containsKey(topic) && List.of(stages).contains(topics.get(topic).stage());
+    }
+
+    /** Whether the opposite direction copies the topic, so that its growth on the source is no late write. */
+    boolean isCopiedBack(String topic) {
+        return opposite.isIn(topic, Stage.COPYING, Stage.REOPENED, Stage.STARTING_OVER);
+    }
+
+    /** Those whose writers are on the target. */
+    Set<String> writableTopics() {
+        return Stream.concat(
+                        topicsIn(Stage.FINISHED).stream(),
+                        opposite.topics.keySet().stream().filter(name -> !opposite.isIn(name, Stage.FINISHED, Stage.RETURNED)))
+                .collect(Collectors.toCollection(HashSet::new));
+    }
+
+    /** The finished topics that the source no longer gets. */
+    List<String> oneWayTopics() {
+        return topicsIn(Stage.FINISHED).stream().filter(name -> !isCopiedBack(name)).toList();
+    }
+
+    /** Begins to copy a topic that has finished in the opposite direction. */
+    void resume(String name) {
+        Topic finished = opposite.topics.get(name);
+        Written written = new Written(finished.written().targetId(), finished.written().sourceId(), finished.finishedEnds());
+        topics.put(name, new Topic(Stage.COPYING, finished.bytesPerOffset(), false).with(written).withReaders());
+        resumed.put(name, new Resumption(finished.finishedEnds(), null));
+    }
+
+    /** By topic and partition, the offsets from which the node fetches. */
+    Map<String, List<Long>> fetchStarts() {
+        Map<String, List<Long>> offsets = new HashMap<>(starts);
+        resumed.forEach((name, resumption) -> offsets.put(name, resumption.ends()));
+        return offsets;
+    }
 
     /** Null until the operator has accepted a plan. */
     Route route() {
@@ -191,16 +308,16 @@ final class StoredMove {
     }
 
     long bytesPerSecond() {
-        return bytesPerSecond;
+        return forward().bytesPerSecond;
     }
 
     /** As it is once the command is accepted. */
     long bytesPerSecond(MoveRequest request) {
-        return Objects.requireNonNullElse(request.settings().bytesPerSecond(), bytesPerSecond);
+        return Objects.requireNonNullElse(request.settings().bytesPerSecond(), bytesPerSecond());
     }
 
     void throttle(long rate) {
-        bytesPerSecond = rate;
+        forward().bytesPerSecond = rate;
     }
 
     /** See {@link CopyStarts}. */
@@ -217,23 +334,41 @@ final class StoredMove {
         return groups.getOrDefault(group, Group.NEW).byItself();
     }
 
+    boolean hasMovedByItself(String group) {
+        return movesByItself(group) && groups.get(group).switched();
+    }
+
+    /** Whether it is known to use the source, although the target has some of its topics. */
+    boolean hasStayed(String group) {
+        return movesByItself(group) && !groups.get(group).switched();
+    }
+
+    /** Whether its last switch was in the opposite direction. */
+    boolean hasReturned(String group) {
+        return opposite.groups.getOrDefault(group, Group.NEW).switched();
+    }
+
     /** Within these topics. */
     GroupPlace place(String name, GroupReader.Listing onSource, GroupReader.Listing onTarget, Set<String> within) {
         Group group = groups.getOrDefault(name, Group.NEW);
+        // The target still has the offsets at which the group has left it.
+        Map<TopicPartition, Long> replaced = new HashMap<>(opposite.groups.getOrDefault(name, Group.NEW).left());
+        replaced.putAll(group.replaced());
         GroupReader.Group there = onTarget.get(name).within(within);
         return new GroupPlace(
                 onSource.get(name).within(within).offsets(),
                 there.offsets(),
                 !there.active().isEmpty(),
                 group.left(),
-                group.replaced(),
+                replaced,
                 group.switched());
     }
 
     /** Those that the target has, or is getting. */
     Set<String> copiedTopics() {
-        return Stream.concat(topicsIn(Stage.COPYING).stream(), topicsIn(Stage.FINISHED).stream())
-                .collect(Collectors.toSet());
+        Set<String> copied = writableTopics();
+        copied.addAll(topicsIn(Stage.COPYING));
+        return copied;
     }
 
     List<String> topicsIn(Stage stage) {
@@ -264,148 +399,5 @@ final class StoredMove {
     /** The ACLs that the operator has accepted, and that the target may still lack. */
     Set<Acl> pendingAcls() {
         return pendingAcls;
-    }
-
-    /** The content of {@code move.json}. Its keys are the components of these records, and of {@link Topic}, {@link Written} and {@link Group}. */
-    record Json(
-            long version,
-            ClusterJson source,
-            ClusterJson target,
-            List<String> include,
-            List<String> exclude,
-            boolean copiesAcls,
-            long bytesPerSecond,
-            Map<String, Topic> topics,
-            Map<String, List<Long>> starts,
-            Map<String, Group> groups,
-            List<Map<String, String>> pendingAcls) {}
-
-    record ClusterJson(String clusterId, String servers, Path file) {
-        ClusterJson(Route.Cluster cluster) {
-            this(cluster.id(), cluster.servers(), cluster.file());
-        }
-    }
-
-    Json toJson() {
-        return new Json(
-                VERSION,
-                new ClusterJson(route.source()),
-                new ClusterJson(route.target()),
-                selection.topics(),
-                selection.exclude(),
-                copiesAcls,
-                bytesPerSecond,
-                topics,
-                starts,
-                groups,
-                pendingAcls.stream().map(Acl::fields).toList());
-    }
-
-    /** @throws IllegalArgumentException if this release has not written the text */
-    static StoredMove parse(String text) {
-        Object json = JsonText.read(text);
-        long version = field(json, "version", Long.class);
-        if (version > VERSION) {
-            throw new IllegalArgumentException("a later release has written it");
-        }
-        StoredMove state = new StoredMove();
-        state.define(
-                new Route(cluster(field(json, "source", Map.class)), cluster(field(json, "target", Map.class))),
-                new Selection(words(json, "include"), words(json, "exclude")),
-                field(json, "copiesAcls", Boolean.class));
-        Map<?, ?> topics = field(json, "topics", Map.class);
-        topics.forEach((name, row) -> state.topics.put(
-                name.toString(),
-                new Topic(
-                        Stage.valueOf(text(row, "stage")),
-                        field(row, "bytesPerOffset", Number.class).doubleValue(),
-                        field(row, "urgent", Boolean.class),
-                        field(row, "lateOffsets", Long.class),
-                        texts(field(row, "losses", Map.class)),
-                        written(((Map<?, ?>) row).get("written")),
-                        version > 1 && field(row, "read", Boolean.class),
-                        version > 1 ? numbers(row, "finishedEnds") : List.of())));
-        if (version > 1) {
-            state.throttle(field(json, "bytesPerSecond", Long.class));
-            Map<?, ?> starts = field(json, "starts", Map.class);
-            starts.keySet().forEach(name -> state.starts.put(name.toString(), numbers(starts, name.toString())));
-            Map<?, ?> groups = field(json, "groups", Map.class);
-            groups.forEach((name, row) -> state.groups.put(
-                    name.toString(),
-                    new Group(
-                            field(row, "byItself", Boolean.class),
-                            field(row, "switched", Boolean.class),
-                            words(row, "joined"),
-                            offsets(field(row, "left", Map.class)),
-                            offsets(field(row, "replaced", Map.class)))));
-        }
-        for (Object row : field(json, "pendingAcls", List.class)) {
-            state.pendingAcls.add(new Acl(
-                    AclResource.valueOf(text(row, "resourceType")),
-                    text(row, "resourceName"),
-                    PatternType.valueOf(text(row, "patternType")),
-                    text(row, "principal"),
-                    text(row, "host"),
-                    AclOperation.valueOf(text(row, "operation")),
-                    AclPermissionType.valueOf(text(row, "permissionType"))));
-        }
-        return state;
-    }
-
-    /** @param json null in a directory of format 10 */
-    private static Written written(Object json) {
-        return json == null
-                ? Written.UNKNOWN
-                : new Written(
-                        Uuid.fromString(text(json, "sourceId")),
-                        Uuid.fromString(text(json, "targetId")),
-                        numbers(json, "ends"));
-    }
-
-    private static List<Long> numbers(Object json, String name) {
-        return words(json, name).stream().map(Long::valueOf).toList();
-    }
-
-    /** The keys have the form {@code orders-0}. */
-    private static Map<TopicPartition, Long> offsets(Map<?, ?> json) {
-        Map<TopicPartition, Long> offsets = new HashMap<>();
-        for (Object key : json.keySet()) {
-            String name = key.toString();
-            int dash = name.lastIndexOf('-');
-            offsets.put(
-                    new TopicPartition(
-                            name.substring(0, Math.max(0, dash)), Integer.parseInt(name.substring(dash + 1))),
-                    field(json, name, Long.class));
-        }
-        return offsets;
-    }
-
-    private static Route.Cluster cluster(Map<?, ?> json) {
-        return new Route.Cluster(
-                text(json, "clusterId"),
-                text(json, "servers"),
-                json.get("file") == null ? null : Path.of(text(json, "file")));
-    }
-
-    private static List<String> words(Object json, String name) {
-        List<?> words = field(json, name, List.class);
-        return words.stream().map(String::valueOf).toList();
-    }
-
-    private static Map<String, String> texts(Map<?, ?> json) {
-        Map<String, String> texts = new TreeMap<>();
-        json.keySet().forEach(key -> texts.put(key.toString(), text(json, key.toString())));
-        return texts;
-    }
-
-    private static String text(Object json, String name) {
-        return field(json, name, String.class);
-    }
-
-    private static <T> T field(Object json, String name, Class<T> type) {
-        if (json instanceof Map<?, ?> map && type.isInstance(map.get(name))) {
-            return type.cast(map.get(name));
-        }
-        throw new IllegalArgumentException("it lacks " + name);
     }
 }

@@ -136,16 +136,23 @@ record TargetCopies(MoveContext move) {
         if (names.stream().noneMatch(name -> move.stored().topics().get(name).read())) {
             return List.of();
         }
-        GroupReader.Listing moved = GroupReader.read(move.target().wire(), move.stored()::movesByItself);
+        StoredMove stored = move.stored();
+        GroupReader.Listing all = GroupReader.read(move.target().wire(), group -> true);
         List<Finding> refusals = new ArrayList<>();
         for (String name : names) {
-            Set<String> groups = moved.within(List.of(name)).keySet();
+            // The target of a continued topic still has the offsets of the groups that have left it.
+            List<String> groups = all.within(List.of(name)).entrySet().stream()
+                    .filter(group -> stored.resumed().containsKey(name)
+                            ? !group.getValue().active().isEmpty() || stored.opposite().hasStayed(group.getKey())
+                            : stored.movesByItself(group.getKey()) && !stored.hasReturned(group.getKey()))
+                    .map(Map.Entry::getKey)
+                    .toList();
             if (!groups.isEmpty()) {
                 refusals.add(
                         Code.APPLICATION_SPLIT.of(
                                 name,
                                 "the groups " + Printable.list(groups, Printable::of, 10)
-                                        + " have moved, and read the topic on the target. Stop them, set their offsets on the source, and delete them on the target"));
+                                        + " read the topic on the target. Move them to the source first, with " + move.reversed().finishOption() + " --groups"));
             }
         }
         return refusals;

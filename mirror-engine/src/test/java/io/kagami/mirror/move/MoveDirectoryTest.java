@@ -44,8 +44,10 @@ class MoveDirectoryTest {
                                 Map.of("RETENTION_GAP", "why"),
                                 new StoredMove.Written(new Uuid(1, 1), new Uuid(2, 2), List.of(7L, 0L)),
                                 true,
-                                List.of(7L, 0L)));
+                                new StoredMove.Common(List.of(7L, 0L), 9)));
         state.throttle(5_000);
+        state.opposite().resume("orders");
+        state.resumed().put("orders", new StoredMove.Resumption(List.of(1L), new StoredMove.Retention(5, -1)));
         state.starts().put("orders", List.of(3L, 0L));
         state.groups()
                 .put(
@@ -65,7 +67,7 @@ class MoveDirectoryTest {
             directory.write(state());
         }
 
-        assertThat(MoveDirectory.read(dir).toJson()).isEqualTo(state().toJson());
+        assertThat(MoveJson.of(MoveDirectory.read(dir))).isEqualTo(MoveJson.of(state()));
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(dir.resolve("buffer"))))
                 .isEqualTo("rwx------");
     }
@@ -106,7 +108,7 @@ class MoveDirectoryTest {
 
     @Test
     void theStateOfALaterReleaseIsRefused() throws IOException {
-        String json = JsonText.write(state().toJson());
+        String json = JsonText.write(MoveJson.of(state()));
         Files.writeString(dir.resolve("move.json"), json.replace("\"version\":2", "\"version\":3"));
 
         assertThatThrownBy(() -> MoveDirectory.read(dir)).isInstanceOf(Refused.class);

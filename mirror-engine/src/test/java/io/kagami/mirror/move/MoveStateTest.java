@@ -40,7 +40,7 @@ class MoveStateTest {
     }
 
     private static MoveState copying(Option... options) {
-        return begin(options).afterPreparation(0);
+        return begin(options).afterPreparation(false, 0);
     }
 
     private static Copied copied(List<String> active, boolean caughtUp, List<Finding> failures, long advancedAtMs) {

@@ -59,7 +59,10 @@ public record Finding(String code, String topic, String group, String text, Fix 
         ABANDON,
         FORCE,
         /** Moves the finding's group again. */
-        FINISH_GROUP
+        FINISH_GROUP,
+        /** The same to the old cluster. */
+        ROLL_BACK_GROUP,
+        END_COPY_BACK
     }
 
     public boolean is(Enum<?> other) {

@@ -39,6 +39,9 @@ public record MoveRequest(
         FOLLOW,
         STATUS,
         FINISH,
+        /** A finish in the other direction. */
+        ROLL_BACK,
+        TWO_WAY,
         ABANDON,
         START_OVER,
         FORCE
@@ -92,6 +95,15 @@ public record MoveRequest(
 
     /** Whether the selection picks topics of an existing move, instead of defining the move. */
     public boolean narrows() {
-        return has(Option.FINISH) || has(Option.ABANDON) || has(Option.START_OVER);
+        return finishes() || has(Option.ABANDON) || has(Option.START_OVER);
+    }
+
+    public boolean finishes() {
+        return has(Option.FINISH) || (has(Option.ROLL_BACK) && !has(Option.ABANDON));
+    }
+
+    /** Whether it is about the copy from the new cluster to the old. Its source and target are then swapped. */
+    public boolean isBack() {
+        return has(Option.ROLL_BACK) || (has(Option.ABANDON) && has(Option.TWO_WAY));
     }
 }

@@ -18,6 +18,7 @@ public record OutcomeJson(
         Plan plan,
         List<Moved> receipts,
         @JsonText.IfSet List<String> movedGroups,
+        @JsonText.IfSet List<String> stayingGroups,
         @JsonText.IfSet MoveStatus status,
         Map<String, List<String>> activeProducers,
         List<String> activeGroups,
@@ -26,7 +27,7 @@ public record OutcomeJson(
         List<Problem> warnings) {
     record Cluster(String clusterId, String servers) {}
 
-    record Plan(List<Topic> topics, List<String> groups, List<Map<String, String>> acls, long forecastMs, @JsonText.IfSet List<List<String>> directories) {}
+    record Plan(List<Topic> topics, List<String> groups, List<Map<String, String>> acls, long forecastMs, List<String> rollbackNeeds, @JsonText.IfSet List<List<String>> directories) {}
 
     record Topic(
             String topic,
@@ -56,6 +57,7 @@ public record OutcomeJson(
                 outcome.plan() == null ? null : of(outcome.plan()),
                 outcome.receipts().stream().map(OutcomeJson::of).toList(),
                 outcome.groups(),
+                outcome.staying(),
                 outcome.status(),
                 outcome.users().producers(),
                 outcome.users().groups(),
@@ -73,7 +75,7 @@ public record OutcomeJson(
                 plan.topics().stream().map(OutcomeJson::of).toList(),
                 plan.groups(),
                 plan.acls().stream().map(Acl::fields).toList(),
-                plan.durationMs(), plan.directories());
+                plan.durationMs(), plan.rollbackNeeds(), plan.directories());
     }
 
     private static Topic of(PlanSummary.Topic topic) {

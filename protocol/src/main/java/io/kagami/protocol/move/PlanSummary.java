@@ -11,6 +11,7 @@ import java.util.List;
  * @param roundTripMs to the target
  * @param bytesPerSecond the rate on which the duration is based
  * @param directories if the move is too large for one process, the topics of each of several, which split no application; otherwise none
+ * @param rollbackNeeds what the source lacks for a copy back to it
  */
 public record PlanSummary(
         List<Topic> topics,
@@ -20,6 +21,7 @@ public record PlanSummary(
         long roundTripMs,
         long bytesPerSecond,
         List<List<String>> directories,
+        List<String> rollbackNeeds,
         List<Finding> warnings) {
     /** Assumed without a lower {@code --rate}, because the plan cannot measure the link without writing to the target. */
     public static final long BYTES_PER_SECOND = 100_000_000;

@@ -16,6 +16,7 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -76,9 +77,14 @@ public final class MoveMonitor implements AutoCloseable {
                     .count();
             samples.add("kagami_move_groups", (double) count, "cluster", cluster.name());
         }
+        Set<String> copiedBack = status.topics().stream()
+                .filter(topic -> topic.stage() == MoveStatus.Stage.TWO_WAY)
+                .map(MoveStatus.Topic::topic)
+                .collect(Collectors.toSet());
+        // Those that read the copy, and not the topic that the producers write.
         Map<String, Long> readers = status.groups().stream()
-                .filter(group -> group.cluster() != MoveStatus.Cluster.SOURCE)
-                .flatMap(group -> group.topics().stream())
+                .flatMap(group -> group.topics().stream()
+                        .filter(topic -> group.cluster() != (copiedBack.contains(topic) ? MoveStatus.Cluster.TARGET : MoveStatus.Cluster.SOURCE)))
                 .collect(Collectors.groupingBy(topic -> topic, Collectors.counting()));
         for (MoveStatus.Topic topic : copying(status)) {
             if (topic.lag() >= 0) {
@@ -95,7 +101,7 @@ public final class MoveMonitor implements AutoCloseable {
 
     private static List<MoveStatus.Topic> copying(MoveStatus status) {
         return status.topics().stream()
-                .filter(topic -> topic.stage() == MoveStatus.Stage.COPYING)
+                .filter(topic -> topic.stage().isCopied())
                 .toList();
     }
 

@@ -24,6 +24,7 @@ final class Application {
     /** Null while it is stopped. */
     private Source cluster;
 
+    private int runs;
     private int written;
 
     Application(MoveWorld world, String topic, boolean transactional) {
@@ -48,23 +49,27 @@ final class Application {
     void switchOver() {
         world.simulated.note("application", topic + " starts on the new cluster");
         join(world.next);
+        world.audit.inUseOnNext.add(topic);
         repeat(world.next, 2_000, () -> {
             int partition = random.nextInt(world.next.logs(topic).size());
             writeToNewCluster(partition);
-            world.next.groups.commit(
-                    topic, topic, partition, world.next.log(topic, partition).shown(), -1);
+            if (cluster == world.next) {
+                world.next.groups.commit(topic, topic, partition, world.next.log(topic, partition).shown(), -1);
+            }
         });
     }
 
     private void join(Source other) {
         cluster = other;
+        runs++;
         other.groups.active.add(topic);
         other.groups.subscriptions.put(topic, List.of(topic));
     }
 
     private void repeat(Source on, int pauseMsMax, Runnable work) {
+        int run = runs;
         world.simulated.scheduler().after(random.nextInt(pauseMsMax), () -> {
-            if (cluster == on) {
+            if (cluster == on && run == runs) {
                 work.run();
                 repeat(on, pauseMsMax, work);
             }
@@ -77,6 +82,7 @@ final class Application {
             world.old.logs(topic).forEach(this::endTransaction);
             cluster.groups.active.remove(topic);
             world.audit.inUse.remove(topic);
+            world.audit.inUseOnNext.remove(topic);
             cluster = null;
         }
     }

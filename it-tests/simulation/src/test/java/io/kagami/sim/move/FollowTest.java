@@ -198,7 +198,7 @@ class FollowTest {
                     .isGreaterThan(10_000);
 
             world.rate = Long.MAX_VALUE;
-            world.start();
+            assertThat(world.run().status().bytesPerSecond()).isNull();
             world.simulated.sleep(20_000);
             assertThat(world.next.log(ORDERS, 0).end).isEqualTo(log.end);
         });

@@ -212,7 +212,7 @@ class GroupsFirstTest {
 
             assertThat(errors(world.run(List.of(TOPIC), ABANDON, YES))).containsExactly("APPLICATION_SPLIT");
             assertThat(errors(world.run(List.of(TOPIC), START_OVER, YES))).containsExactly("APPLICATION_SPLIT");
-            world.next.groups.committed.remove(GROUP);
+            finished(world.rollBackGroup(GROUP, NO_TOPICS));
             assertThat(world.run(List.of(TOPIC), START_OVER, YES).state()).isEqualTo(Outcome.State.CAUGHT_UP);
             finished(world.run(FINISH));
             assertThat(offset(world.next, GROUP, TOPIC, 0)).isZero();

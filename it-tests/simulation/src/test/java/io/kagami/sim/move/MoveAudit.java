@@ -7,6 +7,7 @@ import io.kagami.protocol.move.Outcome;
 import io.kagami.protocol.move.Outcome.State;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.push.PushAudit;
+import io.kagami.sim.source.Source;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.Violation;
@@ -37,6 +38,14 @@ final class MoveAudit {
     /** The topics whose applications certainly still run on the old cluster. */
     final Set<String> inUse = new TreeSet<>();
 
+    /** The topics whose applications certainly run on the new cluster. */
+    final Set<String> inUseOnNext = new TreeSet<>();
+
+    /** The topics for which the operator has accepted that. */
+    final Set<String> lacksLateRecords = new TreeSet<>();
+
+    private boolean mayWriteBack;
+
     /** By group. Each checks what it gets. */
     final Map<String, Reader> readers = new TreeMap<>();
 
@@ -62,7 +71,8 @@ final class MoveAudit {
         world.next.logs(topic).forEach(foreign::remove);
     }
 
-    void onCommand() {
+    void onCommand(Set<Option> options) {
+        mayWriteBack |= options.contains(Option.ROLL_BACK) || options.contains(Option.TWO_WAY);
         world.old.topics.keySet().forEach(this::remember);
     }
 
@@ -82,9 +92,16 @@ final class MoveAudit {
     void onSourceRequest(ApiMessage request) {
         ApiKeys api = ApiKeys.forId(request.apiKey());
         Violation.require(
-                api.name().matches("API_VERSIONS|METADATA|FIND_COORDINATOR|LIST_.*|DESCRIBE_.*|OFFSET_F.*"),
+                mayWriteBack
+                        ? api != ApiKeys.DELETE_TOPICS
+                        : api.name().matches("API_VERSIONS|METADATA|FIND_COORDINATOR|LIST_.*|DESCRIBE_.*|OFFSET_F.*"),
                 Invariant.UNHARMED_TARGET,
                 () -> "The old cluster gets " + request);
+        if (request instanceof OffsetCommitRequestData commit && !commit.topics().isEmpty()) {
+            require(
+                    !world.next.groups.active.contains(commit.groupId()),
+                    () -> "The offsets of " + commit.groupId() + " are set back while it runs");
+        }
     }
 
     void onTargetRequest(ApiMessage request) {
@@ -107,6 +124,42 @@ final class MoveAudit {
     }
 
     void onOutcome(Outcome outcome, Set<Option> options) {
+        Source to = options.contains(Option.ROLL_BACK) ? world.old : world.next;
+        if (to == world.old) {
+            outcome.receipts().forEach(receipt -> checkRollback(receipt.topic(), outcome));
+        } else {
+            checkForward(outcome, options);
+        }
+        readers.values().stream()
+                .filter(reader -> !outcome.staying().contains(reader.group))
+                .filter(reader -> outcome.groups().contains(reader.group)
+                        || outcome.receipts().stream().anyMatch(receipt -> receipt.topic().equals(reader.topic)))
+                .forEach(reader -> reader.onReceipt(to));
+        checkForeignRecords();
+    }
+
+    /** No scenario writes to the new cluster behind a rollback's back unless it expects a failure. */
+    private void checkRollback(String topic, Outcome outcome) {
+        require(!inUseOnNext.contains(topic), () -> topic + " has rolled back while its applications run");
+        require(!world.receiptTopics().contains(topic), () -> topic + " still has the receipt of its finish");
+        if (outcome.errors().isEmpty() && moved.remove(topic)) {
+            for (int partition = 0; partition < world.next.logs(topic).size(); partition++) {
+                SourceLog log = world.next.log(topic, partition);
+                SourceLog original = world.old.log(topic, partition);
+                long from = Math.max(log.start, original.start);
+                require(
+                        original.end == log.end && visible(original).tailMap(from).equals(visible(log).tailMap(from)),
+                        () -> "The clusters have other records in " + topic + " after its rollback");
+                long offset = MoveWorld.offset(world.next, topic, topic, partition);
+                require(
+                        offset < 0 || outcome.staying().contains(topic) || offset == MoveWorld.offset(world.old, topic, topic, partition),
+                        () -> "The group " + topic + " has not got its offset " + offset + " back");
+            }
+            checkConfigs(topic);
+        }
+    }
+
+    private void checkForward(Outcome outcome, Set<Option> options) {
         if (options.contains(Option.START_OVER) && outcome.state() != State.REFUSED) {
             moved.retainAll(world.receiptTopics());
         }
@@ -118,15 +171,11 @@ final class MoveAudit {
                 world.receiptTopics().containsAll(receipts),
                 () -> "The file has " + world.receiptTopics() + " instead of " + receipts);
         receipts.forEach(topic -> checkSwitch(topic, outcome));
-        readers.values().stream()
-                .filter(reader -> outcome.groups().contains(reader.group) || receipts.contains(reader.topic))
-                .forEach(Reader::onReceipt);
         if (outcome.state() == State.ABANDONED && !options.contains(Option.FORCE)) {
             outcome.topics().stream()
                     .filter(topic -> world.next.topics.containsKey(topic) && !hasForeignRecords(topic))
                     .forEach(this::checkRetention);
         }
-        checkForeignRecords();
     }
 
     private boolean hasForeignRecords(String topic) {
@@ -137,6 +186,9 @@ final class MoveAudit {
         require(!inUse.contains(topic), () -> topic + " has finished while its applications run");
         Predicate<Enum<?>> reports = code -> Stream.concat(outcome.warnings().stream(), outcome.errors().stream())
                 .anyMatch(finding -> finding.is(code) && topic.equals(finding.topic()));
+        if (reports.test(Code.SOURCE_CHANGED)) {
+            lacksLateRecords.add(topic);
+        }
         Snapshot before = world.old.topics.containsKey(topic) ? known.get(topic) : new Snapshot(List.of(), Map.of());
         for (int partition = 0; partition < before.ends().size(); partition++) {
             if (!reports.test(Code.SOURCE_CHANGED)) {
@@ -146,7 +198,8 @@ final class MoveAudit {
                 checkOffsets(topic, partition, before);
             }
         }
-        if (world.old.topics.containsKey(topic)) {
+        // The copy back turns the old cluster's retention off.
+        if (world.old.topics.containsKey(topic) && !(mayWriteBack && moved.contains(topic))) {
             checkConfigs(topic);
         }
         moved.add(topic);

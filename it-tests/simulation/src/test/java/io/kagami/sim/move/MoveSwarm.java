@@ -23,6 +23,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -54,7 +55,11 @@ final class MoveSwarm {
         ABANDONED,
         READER_BEFORE_ITS_TOPIC,
         GROUP_ON_BOTH_ACCEPTED,
-        FINISHED_BESIDE_FOLLOWER
+        FINISHED_BESIDE_FOLLOWER,
+        ROLLED_BACK,
+        ROLLBACK_REFUSED,
+        READER_STAYED,
+        FINISHED_AGAIN
     }
 
     /** What a person does wrong. */
@@ -92,7 +97,7 @@ final class MoveSwarm {
         this.kinds = Stream.concat(
                         Stream.of(pick(List.of(Fault.KILL, Fault.POWER_FAILURE)), pick(Fault.LATE)),
                         Stream.generate(() -> pick(List.of(Fault.values()))).limit(random.nextInt(1, 6)))
-                .toList();
+                .collect(Collectors.toCollection(ArrayList::new));
         this.hazard = random.nextBoolean() ? Hazard.NONE : pick(List.of(Hazard.values()));
         world.nextApis.replicationMsMax = pick(List.of(5, 50, 200));
         this.follows = random.nextBoolean();
@@ -132,6 +137,46 @@ final class MoveSwarm {
             finish(applications);
         }
         applications.forEach(application -> world.audit.checkConfigs(application.topic));
+        if (random.nextBoolean()) {
+            rollBack(pick(applications));
+        }
+    }
+
+    /** The application returns to the old cluster, and then moves again. No forgotten client is left. */
+    private void rollBack(Application application) {
+        kinds.removeAll(Fault.LATE);
+        world.simulated.sleep(30_000);
+        String topic = application.topic;
+        List<Reader> own = readers.stream().filter(reader -> reader.topic.equals(topic)).toList();
+        if (switching.add(application)) {
+            application.switchOver();
+        }
+        // A forgotten client may have used the old cluster after the last finish.
+        finish(applications);
+        boolean twoWay = follows && random.nextBoolean();
+        world.simulated.sleep(random.nextInt(10_000));
+        world.simulated.scheduler().after(random.nextInt(8_000), application::stop);
+        own.stream().filter(reader -> !twoWay || random.nextBoolean()).forEach(Reader::stop);
+        Option[] options = twoWay ? new Option[] {Option.ROLL_BACK, Option.TWO_WAY} : new Option[] {Option.ROLL_BACK};
+        Optional<Outcome> last = Optional.empty();
+        for (int count = 0, faulty = random.nextInt(3); last.filter(MoveSwarm::isComplete).isEmpty(); count++) {
+            Optional<Outcome> failed = last;
+            if (last.filter(outcome -> outcome.state() == State.REFUSED && has(outcome, Code.SOURCE_CHANGED)).isPresent()) {
+                require(world.audit.lacksLateRecords.contains(topic), Invariant.NO_NEEDLESS_FAILURE, failed::toString);
+                reached.accept(Reached.ROLLBACK_REFUSED);
+                return;
+            }
+            require(count <= faulty, () -> "A rollback without a fault ends with " + failed);
+            last = attempt(only(List.of(topic)), count < faulty, true, options);
+        }
+        reached.accept(Reached.ROLLED_BACK);
+        reach(Reached.READER_STAYED, !last.orElseThrow().staying().isEmpty());
+        switching.remove(application);
+        application.start(2_000);
+        own.forEach(Reader::resume);
+        world.simulated.sleep(random.nextInt(20_000));
+        finish(List.of(application));
+        reached.accept(Reached.FINISHED_AGAIN);
     }
 
     private void addApplication() {
@@ -255,9 +300,7 @@ final class MoveSwarm {
                 world.simulated.scheduler().after(random.nextInt(pick(List.of(1, 30_000))), application::switchOver);
             }
         }
-        readers.stream()
-                .filter(reader -> reader.hasReceipt() && !reader.runsOn(world.next))
-                .forEach(reader -> reader.start(world.next));
+        readers.stream().filter(Reader::hasReceipt).forEach(Reader::resume);
         Map.of(
                         Code.SOURCE_CHANGED, Reached.LATE_RECORDS_ACCEPTED,
                         Code.OFFSETS_DIFFER, Reached.OTHER_OFFSETS_ACCEPTED,
@@ -331,7 +374,7 @@ final class MoveSwarm {
             world.follow();
         }
         boolean prompts =
-                selection.equals(Selection.NONE) && groups.isEmpty() && options.length == 1 && random.nextInt(4) == 0;
+                selection.equals(Selection.NONE) && groups.isEmpty() && List.of(options).equals(List.of(Option.FINISH)) && random.nextInt(4) == 0;
         MoveWorld.Command command =
                 world.start(selection, groups, MoveWorld.TIMEOUT_MS, prompts ? new Option[0] : options);
         if (prompts) {

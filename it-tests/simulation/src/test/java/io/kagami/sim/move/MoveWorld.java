@@ -70,7 +70,7 @@ final class MoveWorld {
     final Machine machine;
     final MoveAudit audit;
 
-    /** Sees each request to the new cluster but Fetch, and decides its fault. It must not wait. */
+    /** Sees each request but Fetch to the new cluster, and during a rollback to the old, and decides its fault. It must not wait. */
     Function<ApiMessage, WriteFault> faults = request -> WriteFault.NONE;
 
     /** The latest one, which may have ended. */
@@ -115,7 +115,7 @@ final class MoveWorld {
             this.process = joins ? follower.process : machine.newProcess("move");
             this.move = joins ? follower.move : new Move(this::startNode, new CoordinatorRecords());
             simulated.note("operator", "runs move " + options + " " + selection + " " + groups);
-            audit.onCommand();
+            audit.onCommand(options);
             process.spawn(joins ? "move-command" : "main", () -> {
                 MoveRequest request = new MoveRequest(
                         process.path(DIR),
@@ -247,15 +247,16 @@ final class MoveWorld {
         this.oldApis = new Target(old);
         this.nextApis = new Target(next);
         this.transactions = new Transactions(old);
+        new Transactions(next);
         this.machine = simulated.newMachine("operator", DISK);
         this.audit = new MoveAudit(this);
-        next.versionsMax.putAll(Map.of(ApiKeys.HEARTBEAT, 4, ApiKeys.CREATE_ACLS, 3, ApiKeys.DESCRIBE_CLUSTER, 1));
+        Stream.of(old, next).forEach(cluster -> cluster.versionsMax.putAll(Map.of(ApiKeys.HEARTBEAT, 4, ApiKeys.CREATE_ACLS, 3, ApiKeys.DESCRIBE_CLUSTER, 1)));
         old.holes = 0;
         next.holes = 0;
         nextApis.cleaners.enable(true);
         oldApis.faults = request -> {
             audit.onSourceRequest(request);
-            return WriteFault.NONE;
+            return command.options.contains(Option.ROLL_BACK) ? faults.apply(request) : WriteFault.NONE;
         };
         nextApis.faults = request -> {
             audit.onTargetRequest(request);
@@ -309,6 +310,14 @@ final class MoveWorld {
     void follow() {
         follower = start(new Selection(List.of("all"), List.of()), TIMEOUT_MS, Option.YES, Option.FOLLOW);
         simulated.await(TIMEOUT_MS, () -> isFollowed() || follower.hasEnded(), () -> "The move does not follow");
+    }
+
+    Outcome rollBack(List<String> topics, Option... more) {
+        return run(topics, Stream.concat(Stream.of(Option.ROLL_BACK), Stream.of(more)).toArray(Option[]::new));
+    }
+
+    Outcome rollBackGroup(String group, List<String> topics) {
+        return start(new Selection(topics, List.of()), List.of(group), TIMEOUT_MS, Option.ROLL_BACK).await().orElseThrow();
     }
 
     /** Runs {@code --finish --groups}, with these topics if there are any. */

@@ -24,18 +24,23 @@ final class Reader {
     /** Null while it is stopped. */
     private Source cluster;
 
-    private boolean hasReceipt;
+    /** The cluster on which a command has last told it to run. */
+    private Source home;
 
     /** By partition, the offset of the next record that it has to process. */
     private final Map<Integer, Long> positions = new TreeMap<>();
 
-    /** The records that it has got on the new cluster. */
+    /** How often it has advanced on the new cluster. */
     int received;
+
+    /** Whether it also checks what it gets from a copy back. */
+    boolean comparesOnOldCluster;
 
     Reader(MoveWorld world, String group, String topic) {
         this.world = world;
         this.group = group;
         this.topic = topic;
+        this.home = world.old;
         this.random = world.simulated.scheduler().newRandom();
         world.audit.readers.put(group, this);
         IntStream.range(0, world.old.logs(topic).size()).forEach(partition -> commit(world.old, partition, 0));
@@ -46,22 +51,29 @@ final class Reader {
     }
 
     boolean hasReceipt() {
-        return hasReceipt;
+        return home == world.next;
     }
 
-    /** A command has said that it can start on the new cluster. */
-    void onReceipt() {
-        if (!hasReceipt) {
+    /** Starts it where it belongs, unless it runs. */
+    void resume() {
+        if (cluster == null) {
+            start(home);
+        }
+    }
+
+    /** A command has said that it can start on that cluster. */
+    void onReceipt(Source to) {
+        if (home != to) {
             require(cluster == null, () -> group + " has a receipt while it runs");
             positions.forEach((partition, position) -> {
-                long found = MoveWorld.offset(world.next, group, topic, partition);
+                long found = MoveWorld.offset(to, group, topic, partition);
                 require(
                         found >= position && found <= Math.max(position, world.old.log(topic, partition).start),
                         () -> group + " would continue at " + found + " instead of " + position + " in partition "
                                 + partition);
             });
         }
-        hasReceipt = true;
+        home = to;
     }
 
     void start(Source on) {
@@ -93,36 +105,31 @@ final class Reader {
         SourceLog log = on.log(topic, partition);
         long from = Math.max(0, MoveWorld.offset(on, group, topic, partition));
         long stable = Math.min(log.shown(), log.firstUnstable);
-        require(on == world.old || from <= log.end, () -> group + " is beyond the end of " + topic + "-" + partition);
+        require(from <= log.end, () -> group + " is beyond the end of " + topic + "-" + partition);
         if (from >= stable) {
             return;
         }
         long to = random.nextLong(from, stable + 1);
-        if (on == world.next) {
-            check(log, partition, from, to);
+        received += on == world.next && to > from ? 1 : 0;
+        // A forgotten producer can have written to the old cluster only.
+        if (on == world.next ? !world.audit.moved.contains(topic) : comparesOnOldCluster && world.audit.moved.contains(topic)) {
+            check(log, (on == world.next ? world.old : world.next).log(topic, partition), partition, from, to);
         }
         commit(on, partition, to);
     }
 
-    private void check(SourceLog copy, int partition, long from, long to) {
-        SourceLog original = world.old.log(topic, partition);
+    private void check(SourceLog copy, SourceLog original, int partition, long from, long to) {
         NavigableMap<Long, SimpleRecord> expected = MoveAudit.visible(original);
         NavigableMap<Long, SimpleRecord> got =
                 MoveAudit.visible(copy).subMap(Math.min(to, Math.max(from, copy.start)), true, to, false);
-        // From the finish on, the new cluster has records of its own.
-        if (world.audit.moved.contains(topic)) {
-            received += got.size();
-            return;
-        }
         got.forEach((offset, record) -> require(
-                record.equals(expected.get(offset)),
+                offset < original.start || record.equals(expected.get(offset)),
                 () -> group + " gets " + record + " at " + offset + " of " + topic + "-" + partition));
         require(
                 got.keySet()
                         .containsAll(expected.subMap(Math.min(to, Math.max(from, original.start)), to)
                                 .keySet()),
                 () -> group + " skips records between " + from + " and " + to + " of " + topic + "-" + partition);
-        received += got.size();
     }
 
     private void commit(Source on, int partition, long offset) {

@@ -39,6 +39,8 @@ public record MoveState(MoveRequest request, Step step, long pauseMs, Round roun
         ASK_TO_START_OVER,
         /** Plans the topics that the move does not have yet, and stores them if the operator accepts. */
         PLAN,
+        /** For a finish, stores the topics that it must copy to the cluster that they have left, if their logs still continue each other. */
+        RESUME,
         /** Begins the push of those topics, deletes the copies that start over, and creates ACLs. */
         PREPARE,
         /** Admits new topics, and reads how far the copy is. */
@@ -159,7 +161,7 @@ public record MoveState(MoveRequest request, Step step, long pauseMs, Round roun
                 Step.IDENTIFY,
                 0,
                 new Round(nowMs, List.of(), List.of(), -1),
-                new Waits(request.has(Option.FINISH), nowMs, nowMs, null, List.of()),
+                new Waits(request.finishes(), nowMs, nowMs, null, List.of()),
                 null);
     }
 
@@ -180,10 +182,18 @@ public record MoveState(MoveRequest request, Step step, long pauseMs, Round roun
 
     /** @param ended present after a refusal or a dry run */
     public MoveState afterPlan(Optional<End> ended) {
-        return ended.map(this::endWith).orElseGet(() -> to(Step.PREPARE));
+        return ended.map(this::endWith).orElseGet(() -> to(request.finishes() ? Step.RESUME : Step.PREPARE));
     }
 
-    public MoveState afterPreparation(long nowMs) {
+    public MoveState afterResumption(Optional<End> refusal) {
+        return refusal.map(this::endWith).orElseGet(() -> to(Step.PREPARE));
+    }
+
+    /** @param followed whether another command keeps the copy running, so that one which only changes the rate has done its work */
+    public MoveState afterPreparation(boolean followed, long nowMs) {
+        if (followed && request.options().isEmpty() && request.settings().bytesPerSecond() != null) {
+            return to(Step.REPORT);
+        }
         return with(waits.caughtUpAt(nowMs).respondedAt(nowMs)).nextRound(0, nowMs);
     }
 
@@ -294,7 +304,7 @@ public record MoveState(MoveRequest request, Step step, long pauseMs, Round roun
 
     /** Whether other commands of the process may run before the next step. */
     public boolean endsTurn() {
-        return step == Step.COPY || step == Step.END;
+        return step == Step.COPY;
     }
 
     /** Whether a finish has passed its refusals once, and now waits for a silence. */

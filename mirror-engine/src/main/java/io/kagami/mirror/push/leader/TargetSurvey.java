@@ -183,7 +183,10 @@ final class TargetSurvey {
         return context.comparer()
                 .lookBack(pair(History.NONE, log.endOffset()), floor, log.endOffset())
                 .thenCompose(last -> {
+                    // A move that continues a topic has compared the end offsets with its receipt, and fetches nothing below them.
+                    boolean vouched = context.mirror().policy().push().continuesLiveTopics() && floor >= log.endOffset();
                     boolean unproven = last.equal() == 0
+                            && !vouched
                             && !log.isEmpty()
                             && (last.targetRecords() > 0 || floor > log.startOffset());
                     return result(
@@ -234,7 +237,7 @@ final class TargetSurvey {
                         local.view(), target.retention(), context.flow().loop().nowMs())
                 : local.view().startOffset();
         long leading = first - log.endOffset();
-        boolean fills = log.isEmpty() && leading > (target.canFill() ? 0 : MARKED_START_MAX);
+        boolean fills = log.isEmpty() && !context.hasReaders(id) && leading > (target.canFill() ? 0 : MARKED_START_MAX);
         PushProgress.Origin origin = new PushProgress.Origin(
                 known.origin().commonOffset(),
                 log.endOffset(),

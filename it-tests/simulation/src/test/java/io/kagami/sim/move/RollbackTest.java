@@ -1,0 +1,306 @@
+package io.kagami.sim.move;
+
+import static io.kagami.protocol.move.MoveRequest.Option.ABANDON;
+import static io.kagami.protocol.move.MoveRequest.Option.FINISH;
+import static io.kagami.protocol.move.MoveRequest.Option.FORCE;
+import static io.kagami.protocol.move.MoveRequest.Option.ROLL_BACK;
+import static io.kagami.protocol.move.MoveRequest.Option.START_OVER;
+import static io.kagami.protocol.move.MoveRequest.Option.STATUS;
+import static io.kagami.protocol.move.MoveRequest.Option.TWO_WAY;
+import static io.kagami.protocol.move.MoveRequest.Option.YES;
+import static io.kagami.sim.move.MoveWorld.errors;
+import static io.kagami.sim.move.MoveWorld.finished;
+import static io.kagami.sim.move.MoveWorld.offset;
+import static io.kagami.sim.move.MoveWorld.simulate;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.protocol.move.Finding;
+import io.kagami.protocol.move.MoveStatus;
+import io.kagami.protocol.move.MoveStatus.Cluster;
+import io.kagami.protocol.move.MoveStatus.Stage;
+import io.kagami.protocol.move.Outcome;
+import io.kagami.protocol.move.Selection;
+import io.kagami.sim.source.Source;
+import io.kagami.sim.source.SourceLog;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.LongStream;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.resource.ResourceType;
+import org.junit.jupiter.api.Test;
+
+/** {@code --roll-back} and {@code --two-way}. {@link MoveAudit} compares the clusters after each command, and each {@link Reader} what it gets. */
+class RollbackTest {
+    private static final String TOPIC = "orders";
+    private static final List<String> TOPICS = List.of(TOPIC);
+    private static final String GROUP = "legacy";
+
+    private static void moved(MoveWorld world) {
+        world.create(TOPIC, 1);
+        finished(world.run(List.of("all"), YES, FINISH));
+    }
+
+    /** Returns a group that stays on the old cluster. */
+    private static Reader twoWay(MoveWorld world) {
+        world.create(TOPIC, 1);
+        Reader reader = new Reader(world, GROUP, TOPIC);
+        reader.comparesOnOldCluster = true;
+        reader.resume();
+        world.follow();
+        Outcome outcome = finished(world.run(TOPICS, FINISH, TWO_WAY));
+        assertThat(outcome.staying()).containsExactly(GROUP);
+        assertThat(outcome.groups()).containsExactly(TOPIC);
+        return reader;
+    }
+
+    private static void useNewCluster(MoveWorld world) {
+        SourceLog log = world.next.log(TOPIC, 0);
+        for (boolean commit : List.of(true, false)) {
+            log.appendTransactional(900);
+            log.endTransaction(900, commit);
+        }
+        new Application(world, TOPIC, false).writeToNewCluster(0);
+        world.next.groups.commit(TOPIC, TOPIC, 0, log.end - 1, -1);
+    }
+
+    private static void awaitReader(MoveWorld world, Source on, Source writers) {
+        world.simulated.await(120_000, () -> offset(on, GROUP, TOPIC, 0) == writers.log(TOPIC, 0).end, () -> "The reader stalls");
+    }
+
+    private static MoveStatus status(MoveWorld world) {
+        world.simulated.sleep(10_000);
+        Outcome outcome = world.run(STATUS);
+        assertThat(outcome.errors()).isEmpty();
+        return outcome.status();
+    }
+
+    @Test
+    void aTopicReturnsWithOnlyItsNewRecordsAndMovesAgain() {
+        simulate(world -> {
+            moved(world);
+            useNewCluster(world);
+            SourceLog.Batch first = world.old.log(TOPIC, 0).history.firstEntry().getValue();
+
+            assertThat(finished(world.rollBack(TOPICS)).groups()).containsExactly(TOPIC);
+            assertThat(world.old.log(TOPIC, 0).history.firstEntry().getValue()).isSameAs(first);
+            assertThat(status(world).topics()).extracting(MoveStatus.Topic::stage).containsExactly(Stage.ROLLED_BACK);
+            finished(world.rollBack(TOPICS));
+
+            world.old.produce(world.old.log(TOPIC, 0));
+            world.old.groups.commit(TOPIC, TOPIC, 0, world.old.log(TOPIC, 0).end, -1);
+            assertThat(status(world).groups()).extracting(MoveStatus.Group::cluster).containsExactly(Cluster.SOURCE);
+            finished(world.run(FINISH));
+            useNewCluster(world);
+            finished(world.rollBack(TOPICS));
+        });
+    }
+
+    @Test
+    void aRollbackWaitsForTheApplicationsOnTheNewCluster() {
+        simulate(world -> {
+            moved(world);
+            Application application = new Application(world, TOPIC, false);
+            application.switchOver();
+
+            assertThat(errors(world.start(new Selection(TOPICS, List.of()), 20_000, ROLL_BACK).await().orElseThrow()))
+                    .containsExactly("SOURCE_IN_USE");
+            assertThat(world.run(STATUS).errors()).isEmpty();
+            application.stop();
+            finished(world.rollBack(TOPICS));
+        });
+    }
+
+    @Test
+    void aWriteToTheOldTopicOrItsReplacementRefusesTheRollback() {
+        simulate(world -> {
+            moved(world);
+            useNewCluster(world);
+            world.old.produce(world.old.log(TOPIC, 0));
+            long end = world.old.log(TOPIC, 0).end;
+
+            assertThat(errors(world.rollBack(TOPICS, FORCE))).containsExactly("SOURCE_CHANGED");
+            assertThat(errors(world.run(TOPICS, FINISH, TWO_WAY))).containsExactly("SOURCE_CHANGED");
+            assertThat(world.old.log(TOPIC, 0).end).isEqualTo(end);
+            world.old.delete(TOPIC);
+            world.old.create(TOPIC, 1);
+            assertThat(errors(world.rollBack(TOPICS))).containsExactly("NO_TOPIC");
+        });
+    }
+
+    @Test
+    void aTopicThatTheNewClusterHasReplacedDoesNotReturn() {
+        simulate(world -> {
+            moved(world);
+            world.next.delete(TOPIC);
+            world.next.create(TOPIC, 1);
+            world.next.produce(world.next.log(TOPIC, 0), 20);
+
+            assertThat(errors(world.rollBack(TOPICS))).containsExactly("NO_TOPIC");
+        });
+    }
+
+    @Test
+    void aSourceThatDeniesTheWayBackRefusesTwoWayBeforeTheFinish() {
+        simulate(world -> {
+            world.create(TOPIC, 1);
+            world.oldApis.deny(ResourceType.TOPIC, AclOperation.WRITE);
+
+            assertThat(world.run(List.of("all"), YES).plan().rollbackNeeds()).hasSize(1);
+            assertThat(errors(world.run(FINISH, TWO_WAY))).containsExactly("TARGET_DENIES");
+            assertThat(world.receiptTopics()).isEmpty();
+            finished(world.run(FINISH));
+            assertThat(errors(world.rollBack(TOPICS))).containsExactly("TARGET_DENIES");
+        });
+    }
+
+    @Test
+    void aGroupReturnsOnlyWithAllThatItReads() {
+        simulate(world -> {
+            world.create("stock", 1);
+            moved(world);
+            world.next.groups.commit(TOPIC, "stock", 0, 1, -1);
+
+            assertThat(errors(world.rollBack(TOPICS))).containsExactly("APPLICATION_SPLIT");
+            finished(world.rollBack(List.of(TOPIC, "stock")));
+            assertThat(offset(world.old, TOPIC, "stock", 0)).isEqualTo(1);
+        });
+    }
+
+    @Test
+    void aGroupStaysOnTheOldClusterAndMovesAndReturnsWhenItLikes() {
+        simulate(world -> {
+            Reader reader = twoWay(world);
+            useNewCluster(world);
+            awaitReader(world, world.old, world.next);
+            MoveStatus status = status(world);
+            assertThat(status.topics()).extracting(MoveStatus.Topic::stage).containsExactly(Stage.TWO_WAY);
+            assertThat(status.groups()).extracting(MoveStatus.Group::cluster).containsExactly(Cluster.SOURCE, Cluster.TARGET);
+            assertThat(finished(world.run(FINISH)).staying()).containsExactly(GROUP);
+
+            for (Source to : List.of(world.next, world.old)) {
+                reader.stop();
+                finished(to == world.next ? world.moveGroup(GROUP, List.of()) : world.rollBackGroup(GROUP, List.of()));
+                reader.resume();
+                useNewCluster(world);
+                awaitReader(world, to, world.next);
+                status(world);
+            }
+            finished(world.rollBack(TOPICS));
+            status(world);
+        });
+    }
+
+    @Test
+    void theCopyBackEndsOnlyWithoutReadersAndARollbackContinuesIt() {
+        simulate(world -> {
+            Reader reader = twoWay(world);
+            useNewCluster(world);
+            awaitReader(world, world.old, world.next);
+
+            assertThat(errors(world.run(TOPICS, START_OVER, YES))).containsExactly("TARGET_TOPIC_USED");
+            assertThat(errors(world.run(TOPICS, ABANDON, TWO_WAY, YES))).containsExactly("APPLICATION_SPLIT");
+            reader.stop();
+            assertThat(errors(world.run(TOPICS, ABANDON, TWO_WAY, YES))).containsExactly("APPLICATION_SPLIT");
+            finished(world.moveGroup(GROUP, List.of()));
+            assertThat(world.run(TOPICS, ABANDON, TWO_WAY, YES).state()).isEqualTo(Outcome.State.ABANDONED);
+            world.audit.checkConfigs(TOPIC);
+            useNewCluster(world);
+            assertThat(status(world).topics()).extracting(MoveStatus.Topic::stage).containsExactly(Stage.FINISHED);
+
+            finished(world.rollBack(TOPICS));
+        });
+    }
+
+    @Test
+    void aForgottenProducerStopsTheCopyBackAndNoRemedyDeletesTheOriginal() {
+        simulate(world -> {
+            twoWay(world).stop();
+            useNewCluster(world);
+            world.simulated.sleep(15_000);
+            world.old.produce(world.old.log(TOPIC, 0));
+            world.simulated.sleep(30_000);
+
+            assertThat(world.run(STATUS).errors()).extracting(Finding::fix).containsExactly(Finding.Fix.END_COPY_BACK);
+            assertThat(world.rollBack(TOPICS, FORCE).state()).isEqualTo(Outcome.State.FAILED);
+            assertThat(errors(world.rollBack(TOPICS, START_OVER, YES))).containsExactly("TARGET_TOPIC_USED");
+        });
+    }
+
+    @Test
+    void theOldTopicLosesOnlyWhatItsOwnRetentionWouldDelete() {
+        simulate(world -> {
+            world.old.create(TOPIC, 1);
+            world.old.configs.put(TOPIC, new TreeMap<>(Map.of("retention.ms", "3600000")));
+            SourceLog original = world.old.log(TOPIC, 0);
+            long nowMs = world.old.env.wallMs();
+            LongStream.of(7_200_000, 7_100_000, 1_000).forEach(ageMs -> original.appendAt(nowMs - ageMs));
+            world.follow();
+            finished(world.run(TOPICS, FINISH, TWO_WAY));
+            world.simulated.sleep(130_000);
+            assertThat(original.start).isZero();
+
+            world.next.log(TOPIC, 0).trim(3);
+            world.next.log(TOPIC, 0).appendAt(world.old.env.wallMs());
+            world.simulated.sleep(130_000);
+
+            assertThat(original.start).isEqualTo(2);
+            finished(world.rollBack(TOPICS));
+        });
+    }
+
+    @Test
+    void aRollbackThatMayReviveDeletedKeysMustBeAccepted() {
+        simulate(world -> {
+            for (String topic : List.of(TOPIC, "idle")) {
+                world.create(topic, 1);
+                world.old.configs.get(topic).putAll(Map.of("cleanup.policy", "compact", "delete.retention.ms", "100000"));
+            }
+            finished(world.run(List.of("all"), YES, FINISH));
+            world.next.produce(world.next.log(TOPIC, 0));
+            world.simulated.sleep(100_000);
+
+            finished(world.rollBack(List.of("idle")));
+            assertThat(errors(world.rollBack(TOPICS, FORCE))).containsExactly("COMPACTION_GAP");
+            assertThat(MoveWorld.warnings(finished(world.rollBack(TOPICS, FORCE)))).contains("COMPACTION_GAP");
+        });
+    }
+
+    @Test
+    void recordsThatAStayingGroupHasMissedAreReported() {
+        simulate(world -> {
+            world.create(TOPIC, 1);
+            new Reader(world, GROUP, TOPIC).resume();
+            finished(world.run(List.of("all"), YES, FINISH, TWO_WAY));
+            SourceLog log = world.next.log(TOPIC, 0);
+            world.next.produce(log);
+            log.trim(log.end);
+
+            world.follow();
+            world.simulated.sleep(10_000);
+
+            assertThat(world.follower.warnings).extracting(Finding::code).contains("RETENTION_GAP");
+        });
+    }
+
+    @Test
+    void readersOfTheOldTopicGetNothingForWhatTheNewClusterHasDeletedOrCompacted() {
+        simulate(world -> {
+            world.create(TOPIC, 1);
+            world.old.configs.get(TOPIC).put("cleanup.policy", "compact,delete");
+            finished(world.run(List.of("all"), YES, FINISH));
+            SourceLog original = world.old.log(TOPIC, 0);
+            SourceLog log = world.next.log(TOPIC, 0);
+            long end = original.end;
+            original.trim(end);
+            world.next.produce(log, 2);
+            log.trim(log.end);
+            log.appendCompacted(30, 0, 0);
+            world.next.produce(log);
+
+            finished(world.rollBack(TOPICS));
+
+            assertThat(MoveAudit.visible(original).tailMap(end)).isEqualTo(MoveAudit.visible(log).tailMap(log.start));
+        });
+    }
+}

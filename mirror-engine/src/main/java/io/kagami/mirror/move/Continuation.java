@@ -1,0 +1,240 @@
+package io.kagami.mirror.move;
+
+import io.kagami.mirror.move.StoredMove.Resumption;
+import io.kagami.mirror.move.StoredMove.Retention;
+import io.kagami.mirror.move.StoredMove.Stage;
+import io.kagami.mirror.move.StoredMove.Written;
+import io.kagami.mirror.source.TargetClient;
+import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.client.admin.ConfigCalls;
+import io.kagami.protocol.client.admin.ConfigEntry;
+import io.kagami.protocol.client.admin.LogCalls;
+import io.kagami.protocol.client.admin.MetadataCalls;
+import io.kagami.protocol.client.admin.OffsetQuery;
+import io.kagami.protocol.client.admin.Result;
+import io.kagami.protocol.client.blocking.Offsets;
+import io.kagami.protocol.move.Finding;
+import io.kagami.protocol.move.Finding.Code;
+import io.kagami.protocol.move.Finding.Fix;
+import io.kagami.protocol.move.MoveRequest.Option;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.config.TopicConfig;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
+import org.apache.kafka.common.protocol.ApiKeys;
+
+/**
+ * Copies a topic to the cluster that its writers have left, from the offsets at which they left it. That is the way back of {@code --roll-back} and
+ * {@code --two-way}, and the way forward after a rollback. The target's topic is the original and may have readers, so it gets only markers, and loses only
+ * what its own retention would delete.
+ */
+record Continuation(MoveContext move) {
+    private static final List<AclOperation> TOPIC_RIGHTS =
+            List.of(AclOperation.READ, AclOperation.WRITE, AclOperation.DESCRIBE_CONFIGS, AclOperation.ALTER_CONFIGS, AclOperation.DELETE);
+    private static final int DELETE_MS = 30_000;
+
+    /** The rest of a tombstone's life is left to the copy. */
+    private static final double TOMBSTONE_SHARE = 0.9;
+
+    /** The size of a log is only estimated. */
+    private static final int SIZE_MARGIN = 2;
+
+    /** What a cluster lacks before a move can write to its topics. It only reads. */
+    static List<String> needs(Side side, List<String> topics) {
+        if (!side.supports(ApiKeys.DESCRIBE_PRODUCERS) || !side.supports(ApiKeys.WRITE_TXN_MARKERS) || !side.supports(ApiKeys.DESCRIBE_CLUSTER)) {
+            return List.of("Apache Kafka 2.8 or later");
+        }
+        List<String> needs = new ArrayList<>();
+        List<MetadataResponseTopic> described = topics.isEmpty()
+                ? List.of()
+                : List.copyOf(side.wire().call(side.anyBroker(), MetadataCalls.withOperations(topics)).topics());
+        for (AclOperation right : TOPIC_RIGHTS) {
+            List<String> denied = described.stream()
+                    .filter(topic -> !TargetClient.allows(topic.topicAuthorizedOperations(), right))
+                    .map(MetadataResponseTopic::name)
+                    .toList();
+            if (!denied.isEmpty()) {
+                needs.add(right + " on " + (denied.size() == topics.size() ? "the topics" : Printable.list(denied, Printable::of, 5)));
+            }
+        }
+        int onCluster = side.wire().call(side.anyBroker(), MetadataCalls.clusterOperations());
+        if (Stream.of(AclOperation.ALTER, AclOperation.CLUSTER_ACTION).noneMatch(right -> TargetClient.allows(onCluster, right))) {
+            needs.add("ALTER on the cluster, or CLUSTER_ACTION before Kafka 3.8");
+        }
+        return needs;
+    }
+
+    /** The topics of the command whose writers have come to the source, and that nothing copies. */
+    List<String> candidates() {
+        StoredMove stored = move.stored();
+        return stored.opposite().topicsIn(Stage.FINISHED).stream()
+                .filter(name -> move.isInScope(name) && (!stored.topics().containsKey(name) || stored.isIn(name, Stage.RETURNED)))
+                .toList();
+    }
+
+    /** Why the target could not take the topics, once their writers have left it. */
+    List<Finding> denials(List<String> names) {
+        if (names.isEmpty()) {
+            return List.of();
+        }
+        Side target = move.target();
+        List<Finding> refusals = new ArrayList<>();
+        List<String> needs = needs(target, names);
+        if (!needs.isEmpty()) {
+            refusals.add(Code.TARGET_DENIES.of(
+                    null,
+                    "the copy to " + target.cluster().servers() + " needs " + String.join("; ", needs) + ". Rights are those of the principal of "
+                            + target.configOption()));
+        }
+        if (!move.request().has(Option.NO_ACLS) && new AclCopy(move.source(), target).leaks(names)) {
+            refusals.add(Code.ACLS_MISSING.of(
+                    null,
+                    "clients that " + move.source().cluster().servers() + " keeps from the topics could read their new records on "
+                            + target.cluster().servers() + ". Give that cluster the same ACLs, or accept it with --no-acls"));
+        }
+        return refusals;
+    }
+
+    /** Why the logs do not continue each other. Kafka cannot truncate the target's. */
+    List<Finding> differences(List<String> names) {
+        if (names.isEmpty()) {
+            return List.of();
+        }
+        MoveContext before = move.reversed();
+        List<Finding> refusals = new ArrayList<>(Leftovers.lostOnTarget(before, names).stream()
+                .map(lost -> Code.NO_TOPIC.of(
+                        lost.topic(), "the topic has been deleted, or has lost records, on " + move.source().cluster().servers()))
+                .toList());
+        ClusterMetadata metadata = move.target().existing(names);
+        Map<String, List<Long>> ends = move.target().offsets(metadata, OffsetQuery.HIGH_WATERMARK);
+        for (String name : names) {
+            StoredMove.Topic finished = before.stored().topics().get(name);
+            String where = move.target().cluster().servers();
+            if (!ends.containsKey(name)
+                    || Written.differ(finished.written().sourceId(), metadata.topics().get(name).topicId())
+                    || Leftovers.excess(ends.get(name), finished.finishedEnds()) > 0) {
+                refusals.add(Code.NO_TOPIC.of(name, "the topic that was left on " + where + " has been deleted, or has lost records"));
+            } else if (Leftovers.excess(finished.finishedEnds(), ends.get(name)) > 0) {
+                refusals.add(Code.SOURCE_CHANGED.of(
+                        name,
+                        "a producer has written to " + where + " after the topic had left it, so the offsets of the two clusters differ, and Kafka"
+                                + " cannot remove those records. If nobody has used the other cluster yet, " + before.finishOption() + " copies them"));
+            }
+        }
+        return refusals;
+    }
+
+    /** Before their first push: drops what the node has of an earlier copy, and stores the retention that the push is about to turn off. */
+    void prepare() {
+        StoredMove stored = move.stored();
+        List<String> fresh = stored.topicsIn(Stage.COPYING).stream()
+                .filter(name -> stored.resumed().containsKey(name) && stored.resumed().get(name).retention() == null)
+                .toList();
+        if (fresh.isEmpty()) {
+            return;
+        }
+        Map<String, SourceTopic> onTarget = configs(move.target(), fresh);
+        Map<String, SourceTopic> onSource = configs(move.source(), fresh);
+        ClusterMetadata metadata = move.source().existing(fresh);
+        Map<String, List<Long>> starts = move.source().offsets(metadata, OffsetQuery.LOG_START);
+        Map<String, List<Long>> ends = move.source().offsets(metadata, OffsetQuery.HIGH_WATERMARK);
+        for (String name : fresh) {
+            move.relay().forget(name);
+            losses(onSource.get(name), starts.getOrDefault(name, List.of()), ends.getOrDefault(name, List.of())).forEach(move::lose);
+            SourceTopic own = onTarget.get(name);
+            stored.resumed().compute(name, (same, before) -> new Resumption(
+                    before.ends(), new Retention(own.limit(TopicConfig.RETENTION_MS_CONFIG), own.limit(TopicConfig.RETENTION_BYTES_CONFIG))));
+        }
+        move.store();
+    }
+
+    /** A topic whose configs cannot be read gets none. Its plan refuses it. */
+    private static Map<String, SourceTopic> configs(Side side, List<String> names) {
+        Map<String, SourceTopic> topics = new HashMap<>();
+        side.wire()
+                .call(side.anyBroker(), ConfigCalls.describe(ConfigCalls.TOPIC, names, null))
+                .forEach((name, configs) -> topics.put(
+                        name, new SourceTopic(name, 0, configs.ok() ? ConfigEntry.values(configs.value()) : Map.of(), Set.of(), List.of())));
+        return topics;
+    }
+
+    /** What the source has removed while nothing copied the topic. Expired records matter only to a group that has stayed on the target. */
+    private List<Finding> losses(SourceTopic topic, List<Long> starts, List<Long> ends) {
+        StoredMove before = move.stored().opposite();
+        StoredMove.Common common = before.topics().get(topic.name()).common();
+        List<Finding> losses = new ArrayList<>();
+        if (topic.hasPolicy("compact")
+                && Leftovers.excess(common.ends(), ends) > 0
+                && Pauses.wallMs() - common.atMs() > TOMBSTONE_SHARE * topic.number(TopicConfig.DELETE_RETENTION_MS_CONFIG)) {
+            losses.add(new Finding(
+                    StatusCode.COMPACTION_GAP.name(),
+                    topic.name(),
+                    "nothing has copied the topic for about its delete.retention.ms or longer, so the source may have lost tombstones,"
+                            + " and the target may keep keys that the source has deleted",
+                    Fix.NONE));
+        }
+        if (Leftovers.excess(common.ends(), starts) > 0
+                && before.groups().values().stream().anyMatch(group -> !group.switched() && group.joined().contains(topic.name()))) {
+            losses.add(new Finding(StatusCode.RETENTION_GAP.name(), topic.name(), "the source has deleted records that the groups on the target have not read", Fix.NONE));
+        }
+        return losses;
+    }
+
+    /** Deletes on the target what its own retention would have deleted, if the source has deleted it too. Returns the failures. */
+    List<Finding> expire() {
+        List<Finding> failures = new ArrayList<>();
+        Map<String, Relay.Topic> topics = move.relay().topics();
+        List<String> names = move.stored().topicsIn(Stage.COPYING).stream()
+                .filter(name -> move.stored().resumed().containsKey(name) && topics.getOrDefault(name, Relay.Topic.ABSENT).isSteady())
+                .toList();
+        if (names.isEmpty()) {
+            return failures;
+        }
+        ClusterMetadata metadata = move.target().existing(names);
+        Map<TopicPartition, Long> starts = new Offsets(move.target().wire()).starts(metadata);
+        for (String name : names) {
+            ClusterMetadata one = Side.only(metadata, name::equals);
+            Map<TopicPartition, Integer> leaders = Offsets.leaders(one);
+            expired(name, topics.get(name), one).forEach((partition, offset) -> {
+                if (offset > starts.getOrDefault(partition, Long.MAX_VALUE)) {
+                    Result<Void> result = move.target().wire().call(leaders.get(partition), LogCalls.deleteRecords(partition, offset, DELETE_MS));
+                    if (!result.ok()) {
+                        failures.add(Code.ERROR.of(name, "the target does not delete its expired records: " + result.reason()));
+                    }
+                }
+            });
+        }
+        return failures.stream().distinct().toList();
+    }
+
+    /** The push fails if the target starts above what the node knows the source to have deleted. */
+    private Map<TopicPartition, Long> expired(String name, Relay.Topic topic, ClusterMetadata metadata) {
+        Retention retention = move.stored().resumed().get(name).retention();
+        Map<TopicPartition, Long> firstKept = retention.ms() < 0
+                ? Map.of()
+                : new Offsets(move.target().wire()).list(metadata, OffsetQuery.committed(Math.max(0, Pauses.wallMs() - retention.ms())));
+        double bytesPerOffset = move.stored().topics().get(name).bytesPerOffset();
+        Map<TopicPartition, Long> expired = new HashMap<>();
+        for (MirrorPartitionDescription fetched : topic.fetched()) {
+            TopicPartition partition = new TopicPartition(name, fetched.partition());
+            long end = topic.confirmedOffset(fetched.partition());
+            long byTime = firstKept.getOrDefault(partition, 0L);
+            long bySize = retention.bytes() < 0 ? 0 : end - Math.round(SIZE_MARGIN * (retention.bytes() / bytesPerOffset));
+            expired.put(
+                    partition,
+                    Collections.min(List.of(
+                            Math.max(byTime < 0 ? end : byTime, bySize), end, fetched.sourceStartOffset(), fetched.destinationStartOffset())));
+        }
+        return expired;
+    }
+}
