@@ -144,6 +144,12 @@ final class Copy {
         return caughtUp;
     }
 
+    List<String> behind() {
+        return stored.topicsIn(Stage.COPYING).stream()
+                .filter(name -> !progress.hasCaughtUp(name))
+                .toList();
+    }
+
     /** See {@link Progress#lagMs}. */
     long lagMs(String topic) {
         return progress.lagMs(topic, Pauses.nowMs());

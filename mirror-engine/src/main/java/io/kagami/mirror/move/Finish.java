@@ -55,7 +55,7 @@ final class Finish {
         this.move = move;
         this.source = source;
         this.force = move.request().has(Option.FORCE);
-        this.reportedGaps = gaps(move.stored().topicsIn(Stage.COPYING)).stream()
+        this.reportedGaps = gaps(move.stored(), move.stored().topicsIn(Stage.COPYING)).stream()
                 .map(Finding::topic)
                 .toList();
         this.groups = new GroupSwitch(move, source, this::unacceptedGaps);
@@ -97,8 +97,11 @@ final class Finish {
             return MoveState.Applications.refused(List.of(Planner.deniedGroups(listing)));
         }
         List<Finding> refusals = new ArrayList<>(unacceptedGaps(active));
-        source.watch().dependentGroups().offsets(active)
-                .forEach((group, offsets) -> CopyStarts.unread(move.stored().starts(), group, offsets).ifPresent(refusals::add));
+        source.watch()
+                .dependentGroups()
+                .offsets(active)
+                .forEach((group, offsets) -> CopyStarts.unread(move.stored().starts(), group, offsets)
+                        .ifPresent(refusals::add));
         if (first) {
             refusals.addAll(splits(wanted, listing));
         }
@@ -150,14 +153,14 @@ final class Finish {
     }
 
     private List<Finding> unacceptedGaps(List<String> topics) {
-        return gaps(topics).stream()
+        return gaps(move.stored(), topics).stream()
                 .filter(gap -> !(force && reportedGaps.contains(gap.topic())))
                 .toList();
     }
 
     /** The operator must accept that records are missing. Kafka Streams deletes those of a repartition topic when it has processed them. */
-    private List<Finding> gaps(List<String> topics) {
-        return move.stored().losses(topics).stream()
+    static List<Finding> gaps(StoredMove stored, List<String> topics) {
+        return stored.losses(topics).stream()
                 .filter(loss -> loss.is(StatusCode.RETENTION_GAP) && !StreamsTopics.isRepartition(loss.topic()))
                 .map(loss -> new Finding(
                         loss.code(), loss.topic(), loss.text() + ". The topic can finish without them", Fix.FORCE))

@@ -17,8 +17,10 @@ public final class MoveProcess {
      * What {@code --follow} has last found.
      *
      * @param ofCopy those of the problems that only its node knows
+     * @param behind the unfinished topics that have not caught up
      */
-    public record Reading(MoveStatus status, List<Finding> problems, List<Finding> ofCopy, long atMs) {
+    public record Reading(
+            MoveStatus status, List<Finding> problems, List<Finding> ofCopy, List<String> behind, long atMs) {
         public long ageMs() {
             return Pauses.nowMs() - atMs;
         }

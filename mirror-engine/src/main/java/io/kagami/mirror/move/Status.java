@@ -72,7 +72,9 @@ final class Status {
             move.adoptReceipts(source.watch().dependentGroups());
             List<Finding> problems = new ArrayList<>(copy.failures());
             MoveStatus status = read(Applications.NONE, Map.of(), copy::lagMs, problems);
-            move.process().onReading(new MoveProcess.Reading(status, problems, copy.failures(), Pauses.nowMs()));
+            move.process()
+                    .onReading(
+                            new MoveProcess.Reading(status, problems, copy.failures(), copy.behind(), Pauses.nowMs()));
             move.view()
                     .warn(problems.stream()
                             .filter(problem -> !known.contains(kind(problem)))
@@ -96,6 +98,7 @@ final class Status {
             List<Finding> problems) {
         List<String> finished = stored.topicsIn(Stage.FINISHED);
         Leftovers leftovers = new Leftovers(move, source);
+        problems.addAll(Finish.gaps(stored, stored.topicsIn(Stage.COPYING)));
         problems.addAll(leftovers.lateWrites(finished));
         problems.addAll(leftovers.lateCommits(finished, name -> true));
         List<MoveStatus.Group> groups = groups(applications, problems);
@@ -212,6 +215,6 @@ final class Status {
                 .filter(group ->
                         !Collections.disjoint(group.writes(), topics) || !Collections.disjoint(group.topics(), topics))
                 .forEach(group -> options.addAll(List.of("--groups", CommandText.group(group.group()))));
-        return options;
+        return List.copyOf(options);
     }
 }

@@ -116,6 +116,23 @@ class FollowTest {
     }
 
     @Test
+    void recordsThatExpiredBeforeTheirCopyAreAProblemUntilAFinishAcceptsThat() {
+        simulate(world -> {
+            world.create(ORDERS, 1);
+            world.copyAll();
+            SourceLog log = world.old.log(ORDERS, 0);
+            world.old.produce(log, 2);
+            log.trim(log.end);
+            world.follow();
+
+            assertThat(problems(world)).containsExactly("RETENTION_GAP");
+            assertThat(errors(world.run(STATUS))).containsExactly("RETENTION_GAP");
+            finished(world.run(FINISH, FORCE));
+            assertThat(problems(world)).isEmpty();
+        });
+    }
+
+    @Test
     void itOutlastsAnOutageAndAFailedTopic() {
         simulate(world -> {
             follow(world);
@@ -196,11 +213,13 @@ class FollowTest {
             assertThat(world.next.log(ORDERS, 0).end).isLessThan(log.end - 200);
             assertThat(world.follower.reading().status().topics().getFirst().lagMs())
                     .isGreaterThan(10_000);
+            assertThat(world.follower.reading().behind()).containsExactly(ORDERS);
 
             world.rate = Long.MAX_VALUE;
             world.start();
             world.simulated.sleep(20_000);
             assertThat(world.next.log(ORDERS, 0).end).isEqualTo(log.end);
+            assertThat(world.follower.reading().behind()).isEmpty();
         });
     }
 }
