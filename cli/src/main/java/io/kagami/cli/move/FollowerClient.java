@@ -76,7 +76,7 @@ record FollowerClient(SocketChannel channel) {
             failure = e;
         }
         throw new Refused(
-                "The process that follows the move has ended. Repeat the command, which continues where it was. Start no application before its receipt.",
+                "The process that follows the move has ended. Start it again, and repeat this command. Start no application before its receipt.",
                 failure);
     }
 

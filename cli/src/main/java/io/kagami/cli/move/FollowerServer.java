@@ -9,6 +9,7 @@ import java.io.CharArrayWriter;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.StandardProtocolFamily;
+import java.nio.channels.ClosedChannelException;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,7 +17,9 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -38,6 +41,7 @@ final class FollowerServer implements AutoCloseable {
 
     private final Path socket;
     private final Commands commands;
+    private final Set<Frames> connections = ConcurrentHashMap.newKeySet();
 
     /** Null until it listens. */
     private volatile ServerSocketChannel listener;
@@ -64,22 +68,32 @@ final class FollowerServer implements AutoCloseable {
     }
 
     private void accept() {
-        while (listener.isOpen()) {
+        while (true) {
             try {
-                Session session = new Session(new Frames(listener.accept()));
-                Tasks.blocking("move-command").execute(session::serve);
+                Frames frames = new Frames(listener.accept());
+                connections.add(frames);
+                Tasks.blocking("move-command").execute(new Session(frames)::serve);
+            } catch (ClosedChannelException closed) {
+                return;
             } catch (IOException e) {
-                LOG.info("No command was accepted", e);
+                LOG.warn("No command was accepted", e);
                 LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(1));
             }
         }
     }
 
-    /** The file stays, because a successor may have replaced it already. */
+    /** Cancels the running commands, whose clients then report the end. The file stays, because a successor may have replaced it already. */
     @Override
-    public void close() throws IOException {
-        if (listener != null) {
-            listener.close();
+    public void close() {
+        try {
+            if (listener != null) {
+                listener.close();
+            }
+            for (Frames frames : connections) {
+                frames.close();
+            }
+        } catch (IOException e) {
+            LOG.warn("The socket {} cannot be closed", socket, e);
         }
     }
 
@@ -114,6 +128,8 @@ final class FollowerServer implements AutoCloseable {
                 }
             } catch (IOException e) {
                 LOG.info("A command has lost its connection", e);
+            } finally {
+                connections.remove(frames);
             }
         }
 
@@ -161,7 +177,7 @@ final class FollowerServer implements AutoCloseable {
         private String ask(String prompt) {
             send("prompt", prompt, 0);
             try {
-                return replies.take().orElse(null);
+                return cancelled ? null : replies.take().orElse(null);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 return null;

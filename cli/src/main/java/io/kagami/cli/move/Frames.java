@@ -15,6 +15,9 @@ import java.util.Optional;
 
 /** One end of the connection between a command and the process that follows its move. Each frame is a line of JSON. */
 final class Frames implements AutoCloseable {
+    /** The address of a socket has room for little more. */
+    private static final int ADDRESS_BYTES_MAX = 100;
+
     private final SocketChannel channel;
     private final BufferedReader in;
 
@@ -32,8 +35,11 @@ final class Frames implements AutoCloseable {
         return dir.toAbsolutePath().resolve("control").resolve("socket");
     }
 
-    /** The address of a socket has room for only about 100 characters, so it is a temporary link. */
+    /** A long path is reached through a temporary link. */
     static <T> T at(Path socket, SocketCall<T> call) throws IOException {
+        if (socket.toString().getBytes(StandardCharsets.UTF_8).length <= ADDRESS_BYTES_MAX) {
+            return call.apply(UnixDomainSocketAddress.of(socket));
+        }
         Path scratch = Files.createTempDirectory("kagami-");
         Path link = scratch.resolve("link");
         try {
@@ -54,7 +60,11 @@ final class Frames implements AutoCloseable {
 
     /** Empty when the other end has closed. */
     Optional<Map<?, ?>> receive() throws IOException {
-        return Optional.ofNullable(in.readLine()).map(line -> (Map<?, ?>) JsonText.read(line));
+        try {
+            return Optional.ofNullable(in.readLine()).map(line -> (Map<?, ?>) JsonText.read(line));
+        } catch (IllegalArgumentException e) {
+            throw new IOException("The other process has ended within a frame", e);
+        }
     }
 
     @Override

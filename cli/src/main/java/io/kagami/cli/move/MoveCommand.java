@@ -16,8 +16,6 @@ import io.kagami.protocol.move.Mover;
 import io.kagami.protocol.move.Outcome;
 import io.kagami.protocol.move.Route;
 import io.kagami.protocol.move.Selection;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -124,7 +122,8 @@ public final class MoveCommand implements Callable<Integer> {
     @Option(
             names = "--start-position",
             paramLabel = "FROM",
-            description = "Where the copy of the planned topics begins: earliest (default), latest, or a time such as 2025-01-31T08:00:00Z.")
+            description =
+                    "Where the copy of the planned topics begins: earliest (default), latest, or a time such as 2025-01-31T08:00:00Z.")
     private String startPosition;
 
     @Option(names = "--status", description = "Show where the topics and applications are, and the next step.")
@@ -282,9 +281,10 @@ public final class MoveCommand implements Callable<Integer> {
         return spec.commandLine().getParseResult().matchedOptionsSet().stream();
     }
 
+    /** A switch can be given as false. */
     private List<String> arguments() {
         return given().flatMap(option -> option.arity().max() == 0
-                        ? Stream.of(option.longestName())
+                        ? Stream.of(option.longestName() + "=" + option.getValue())
                         : option.originalStringValues().stream().map(value -> option.longestName() + "=" + value))
                 .toList();
     }
@@ -309,14 +309,13 @@ public final class MoveCommand implements Callable<Integer> {
                             !request.changesNothing() && mover.find(dir).isPresent()
                                     ? "Interrupted. The same command continues the move."
                                     : "Interrupted. Nothing was changed.");
+                    server.close();
                     mover.interrupt();
                 },
                 "end-move");
         Runtime.getRuntime().addShutdownHook(onSignal);
         try (server) {
             return view.end(mover.run(request, view));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
         } finally {
             if (!view.isAborted()) {
                 Runtime.getRuntime().removeShutdownHook(onSignal);

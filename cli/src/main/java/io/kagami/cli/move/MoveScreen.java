@@ -433,15 +433,13 @@ final class MoveScreen implements MoveView {
         if (json) {
             return;
         }
-        print(new StatusLines(screen, status, Platform.current().wallClock().millis())
-                .lines("from " + from + " to " + to));
+        StatusLines lines =
+                new StatusLines(screen, status, Platform.current().wallClock().millis());
+        print(lines.lines("from " + from + " to " + to));
         if (!outcome.errors().isEmpty()) {
             printFailure("These problems need your attention:", outcome);
         } else if (!status.next().isEmpty()) {
-            print(List.of(
-                    "",
-                    (status.followed() ? "Next, stop that application and run: " : "Next: ")
-                            + command(status.next().toArray(String[]::new))));
+            print(lines.next(command(status.next().toArray(String[]::new))));
         }
     }
 

@@ -8,8 +8,11 @@ import io.kagami.protocol.Printable;
 import io.kagami.protocol.command.Times;
 import io.kagami.protocol.move.MoveStatus;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /** The screen of {@code --status}, without its problems. */
 record StatusLines(Screen screen, MoveStatus status, long nowMs) {
@@ -19,7 +22,7 @@ record StatusLines(Screen screen, MoveStatus status, long nowMs) {
     List<String> lines(String route) {
         Answer answer = new Answer(screen)
                 .verdict("The move " + route + " has " + counts(status) + ".")
-                .fact("Copy", status.followed() ? "follows the source" : "runs only while a command does");
+                .fact("Copy", copy());
         if (!status.together().isEmpty()) {
             answer.fact(
                     "Together",
@@ -41,6 +44,41 @@ record StatusLines(Screen screen, MoveStatus status, long nowMs) {
                 "There may be more applications. Kafka shows no consumer that commits nothing, no producer that has long been"
                         + " silent, and not which group writes to a topic without transactions."));
         return lines;
+    }
+
+    private String copy() {
+        Set<String> copying = status.topics().stream()
+                .filter(topic -> topic.stage() == MoveStatus.Stage.COPYING)
+                .map(MoveStatus.Topic::topic)
+                .collect(Collectors.toSet());
+        if (copying.isEmpty()) {
+            return "has ended" + (status.followed() ? ", and its process still watches the source" : "");
+        } else if (status.followed()) {
+            return "follows the source";
+        }
+        List<String> starving = status.groups().stream()
+                .filter(group -> group.cluster() != MoveStatus.Cluster.SOURCE)
+                .filter(group -> !Collections.disjoint(group.topics(), copying))
+                .map(MoveStatus.Group::group)
+                .toList();
+        return "runs only while a command does"
+                + (starving.isEmpty()
+                        ? ""
+                        : "; otherwise the target has no new records for "
+                                + Printable.list(starving, Printable::of, NAMES_MAX));
+    }
+
+    /** A finish first waits for the copy, which can take hours, so the application must not stop before it. */
+    List<String> next(String command) {
+        if (!status.next().contains("--finish")) {
+            return List.of("", "Next: " + command);
+        }
+        List<String> lines = new ArrayList<>(List.of(""));
+        lines.addAll(screen.fit("Next, run this, and stop "
+                + (status.next().contains("--topics") ? "the applications" : "the group's consumers")
+                + " when it waits for them:"));
+        lines.add("  " + command);
+        return List.copyOf(lines);
     }
 
     static String counts(MoveStatus status) {
@@ -74,7 +112,9 @@ record StatusLines(Screen screen, MoveStatus status, long nowMs) {
     }
 
     private Table groups() {
-        Table table = new Table("GROUP", "CLUSTER", "STATE", "READS", "WRITES");
+        boolean writes =
+                status.groups().stream().anyMatch(group -> !group.writes().isEmpty());
+        Table table = new Table("GROUP", "CLUSTER", "STATE", "READS", writes ? "WRITES" : "");
         for (MoveStatus.Group group : status.groups()) {
             table.row(
                     Printable.of(group.group()),
