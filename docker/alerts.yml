@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. Each job is one cluster. docs/reference/metrics.md describes the metrics.
+# Alert rules for Prometheus. Each job is one cluster, or has moves if its name begins with kagami-move. docs/reference/metrics.md describes the metrics.
 # An alert is critical only if somebody must act now: a failover would lose records, clients are failing, or a last copy is at risk.
 groups:
   - name: kagami
@@ -225,8 +225,62 @@ groups:
           summary: "The push of mirror {{ $labels.mirror }} to the other cluster was last caught up {{ $value | humanizeDuration }} ago, which is over 2 minutes. A handover would have to wait for it."
           remedy: "Find the topics that lag in `kagami mirrors describe -- {{ $labels.mirror }}`. Check for paused topics, open transactions, the throttle and the connection. During the first copy, just wait."
 
+      - alert: KagamiMoveDown
+        expr: up{job=~"kagami-move.*"} == 0
+        for: 3m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Prometheus cannot reach the move at {{ $labels.instance }}. If its process has stopped, groups that have moved before their topics get no new records."
+          remedy: "Read the output of the process, and restart it with `kagami move --dir DIR --follow`. If it runs, check --metrics-listener and the network. If the move is over, remove it from Prometheus."
+
+      - alert: KagamiMoveReadersBehind
+        expr: kagami_move_lag_seconds > 60 and kagami_move_readers > 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The copy of {{ $labels.topic }} by the move at {{ $labels.instance }} is {{ $value | humanizeDuration }} behind. Groups that read it on the target get their records that late."
+          remedy: "Look for a problem in `kagami move --dir DIR --status`, and check both clusters and the bandwidth. If the move is throttled, run `kagami move --dir DIR --rate unlimited`."
+
+      - alert: KagamiMoveSplit
+        expr: kagami_move_problems{code=~"SOURCE_CHANGED|GROUP_ON_BOTH"} > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "An application uses the wrong cluster of the move at {{ $labels.instance }} ({{ $labels.code }}), so records can be missed or processed twice."
+          remedy: "Find the topic or the group in `kagami move --dir DIR --status`. Stop the application on that cluster, and follow the remedy that the command prints."
+
+      - alert: KagamiMoveProblem
+        expr: kagami_move_problems{code!~"SOURCE_CHANGED|GROUP_ON_BOTH"} > 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The move at {{ $labels.instance }} has the problem {{ $labels.code }}, so a topic cannot finish."
+          remedy: "Read the topic and the remedy in `kagami move --dir DIR --status`."
+
+      - alert: KagamiMoveStale
+        expr: kagami_move_reading_age_seconds > 120
+        for: 3m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The move at {{ $labels.instance }} has not read both clusters for {{ $value | humanizeDuration }}, so it may not copy, and would miss a late write."
+          remedy: "Read the cause after 'Retrying' in the output of the process, and remove it. The move then continues by itself. New credentials need a restart."
+
+      - alert: KagamiMoveBehind
+        expr: kagami_move_lag_seconds > 900 unless kagami_move_readers > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The copy of {{ $labels.topic }} by the move at {{ $labels.instance }} is {{ $value | humanizeDuration }} behind. A finish would have to wait for it, and the source's retention could overtake it."
+          remedy: "Check in `kagami move --dir DIR --status` that the lag shrinks. During the first copy, just wait. Otherwise check both clusters, the bandwidth and --rate."
+
       - alert: KagamiNodeDown
-        expr: up{job=~"kagami.*"} == 0
+        expr: up{job=~"kagami.*", job!~"kagami-move.*"} == 0
         for: 1m
         labels:
           severity: warning
@@ -235,7 +289,7 @@ groups:
           remedy: "Read the server log and restart the node. If it runs, check metrics.listener and the network."
 
       - alert: KagamiClusterDown
-        expr: max by (job) (up{job=~"kagami.*"}) == 0
+        expr: max by (job) (up{job=~"kagami.*", job!~"kagami-move.*"}) == 0
         for: 3m
         labels:
           severity: critical

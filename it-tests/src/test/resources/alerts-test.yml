@@ -342,3 +342,51 @@ tests:
       - {series: 'kagami_mirror_partitions{job="kagami", mirror="m", state="STOPPED"}', values: 3x10}
     promql_expr_test:
       - {expr: ALERTS, eval_time: 10m, exp_samples: []}
+
+  - name: a healthy move raises no alert
+    interval: 1m
+    input_series:
+      - {series: 'up{job="kagami-move", instance="a"}', values: 1x30}
+      - {series: 'kagami_build_info{job="kagami-move", instance="a"}', values: 1x30}
+      - {series: 'kagami_metrics_omitted_series{job="kagami-move", instance="a"}', values: 0x30}
+      - {series: 'kagami_move_reading_age_seconds{job="kagami-move", instance="a"}', values: 2x30}
+      - {series: 'kagami_move_topics{job="kagami-move", instance="a", stage="COPYING"}', values: 2x30}
+      - {series: 'kagami_move_groups{job="kagami-move", instance="a", cluster="TARGET"}', values: 1x30}
+      - {series: 'kagami_move_lag{job="kagami-move", instance="a", topic="read"}', values: 500x30}
+      - {series: 'kagami_move_lag_seconds{job="kagami-move", instance="a", topic="read"}', values: 60x30}
+      - {series: 'kagami_move_readers{job="kagami-move", instance="a", topic="read"}', values: 1x30}
+      - {series: 'kagami_move_lag_seconds{job="kagami-move", instance="a", topic="unread"}', values: 900x30}
+      - {series: 'kagami_move_readers{job="kagami-move", instance="a", topic="unread"}', values: 0x30}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS[30m])', eval_time: 30m, exp_samples: []}
+
+  - name: every fault of a move begins at minute 2
+    interval: 1m
+    input_series:
+      - {series: 'up{job="kagami-move", instance="b"}', values: 1 1 0x20}
+      - {series: 'kagami_move_reading_age_seconds{job="kagami-move", instance="a"}', values: 2 2 121x20}
+      - {series: 'kagami_move_lag_seconds{job="kagami-move", instance="a", topic="read"}', values: 2 2 61 901x19}
+      - {series: 'kagami_move_readers{job="kagami-move", instance="a", topic="read"}', values: 1x22}
+      - {series: 'kagami_move_lag_seconds{job="kagami-move", instance="a", topic="unread"}', values: 2 2 901x20}
+      - {series: 'kagami_move_readers{job="kagami-move", instance="a", topic="unread"}', values: 0x22}
+      - {series: 'kagami_move_problems{job="kagami-move", instance="a", code="SOURCE_CHANGED"}', values: _ _ 1x20}
+      - {series: 'kagami_move_problems{job="kagami-move", instance="a", code="GROUP_ON_BOTH"}', values: _ _ 1x20}
+      - {series: 'kagami_move_problems{job="kagami-move", instance="a", code="PUSH_DIFFERS"}', values: _ _ 1x20}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 2m, exp_samples: []}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 4m
+        exp_samples:
+          - {labels: '{alertname="KagamiMoveSplit"}', value: 2}
+          - {labels: '{alertname="KagamiMoveProblem"}', value: 1}
+          - {labels: '{alertname="KagamiMoveReadersBehind"}', value: 1}
+      - expr: count by (alertname, severity, topic, code) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="KagamiMoveDown", severity="critical"}', value: 1}
+          - {labels: '{alertname="KagamiMoveReadersBehind", severity="critical", topic="read"}', value: 1}
+          - {labels: '{alertname="KagamiMoveSplit", severity="critical", code="SOURCE_CHANGED"}', value: 1}
+          - {labels: '{alertname="KagamiMoveSplit", severity="critical", code="GROUP_ON_BOTH"}', value: 1}
+          - {labels: '{alertname="KagamiMoveProblem", severity="warning", code="PUSH_DIFFERS"}', value: 1}
+          - {labels: '{alertname="KagamiMoveStale", severity="warning"}', value: 1}
+          - {labels: '{alertname="KagamiMoveBehind", severity="warning", topic="unread"}', value: 1}

@@ -29,8 +29,6 @@ public final class MoveMonitor implements AutoCloseable {
     /** A later reading means that a cluster does not respond. */
     private static final long STALE_MS = 120_000;
 
-    private static final long CAUGHT_UP_MS = 10_000;
-
     private final Supplier<Optional<Reading>> reading;
     private final long startedAtNanos = Platform.nanoTime();
     private final EventLoopGroup io = Transports.newGroup(1, "move-metrics");
@@ -46,7 +44,7 @@ public final class MoveMonitor implements AutoCloseable {
                 this::behind,
                 this::troubles,
                 (listener, host) -> CompletableFuture.completedFuture(HttpReply.text(
-                        HttpResponseStatus.NOT_FOUND, "A move has no page. Run kagami move --status.\n")));
+                        HttpResponseStatus.NOT_FOUND, "A move has no page. Run kagami move --dir DIR --status.\n")));
     }
 
     /** Returns the address that is bound. */
@@ -59,10 +57,10 @@ public final class MoveMonitor implements AutoCloseable {
         long ageMs =
                 last.map(Reading::ageMs).orElse(TimeUnit.NANOSECONDS.toMillis(Platform.nanoTime() - startedAtNanos));
         samples.add("kagami_move_reading_age_seconds", ageMs / 1000.0);
-        last.ifPresent(found -> collect(found, samples));
+        last.ifPresent(found -> collect(found, ageMs, samples));
     }
 
-    private static void collect(Reading last, Samples samples) {
+    private static void collect(Reading last, long ageMs, Samples samples) {
         MoveStatus status = last.status();
         for (MoveStatus.Stage stage : MoveStatus.Stage.values()) {
             long count = status.topics().stream()
@@ -81,10 +79,9 @@ public final class MoveMonitor implements AutoCloseable {
                 .flatMap(group -> group.topics().stream())
                 .collect(Collectors.groupingBy(topic -> topic, Collectors.counting()));
         for (MoveStatus.Topic topic : copying(status)) {
-            if (topic.lag() >= 0) {
-                samples.add("kagami_move_lag", (double) topic.lag(), "topic", topic.topic());
-            }
-            samples.add("kagami_move_lag_seconds", topic.lagMs() / 1000.0, "topic", topic.topic());
+            samples.add("kagami_move_lag", topic.lag() < 0 ? Double.NaN : (double) topic.lag(), "topic", topic.topic());
+            // Nothing proves that the copy has advanced since the reading.
+            samples.add("kagami_move_lag_seconds", (topic.lagMs() + ageMs) / 1000.0, "topic", topic.topic());
             samples.add(
                     "kagami_move_readers", (double) readers.getOrDefault(topic.topic(), 0L), "topic", topic.topic());
         }
@@ -106,11 +103,7 @@ public final class MoveMonitor implements AutoCloseable {
     }
 
     private List<String> behind() {
-        List<String> lagging = reading.get().stream()
-                .flatMap(last -> copying(last.status()).stream())
-                .filter(topic -> topic.lag() < 0 || (topic.lag() > 0 && topic.lagMs() > CAUGHT_UP_MS))
-                .map(MoveStatus.Topic::topic)
-                .toList();
+        List<String> lagging = reading.get().map(Reading::behind).orElse(List.of());
         return lagging.isEmpty()
                 ? lagging
                 : List.of("the target lags in " + Printable.list(lagging, Printable::of, 10));
