@@ -18,7 +18,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** Runs {@link KubernetesGuideScenario} on a real Kubernetes cluster. Its network is private, so the scenario has its own JVM in there. */
+/** Runs each scenario on a real Kubernetes cluster. Its network is private, so the scenario has its own JVM in there. */
 @FullTier
 class ChartPodsIT {
     private static final String IMAGES =
@@ -26,6 +26,15 @@ class ChartPodsIT {
 
     @Test
     void theGuideWorksInRealPods() throws Exception {
+        run(KubernetesGuideScenario.class, "pods");
+    }
+
+    @Test
+    void aMoveSurvivesTheEvictionOfItsPod() throws Exception {
+        run(MovePodScenario.class, "move-pod");
+    }
+
+    private static void run(Class<?> scenario, String name) throws Exception {
         Chart.assumeInstalled("helm", "kubectl", "etcd", "coredns", "kubelet", "kube-proxy", "kube-apiserver");
         Chart.assumeInstalled("kube-controller-manager", "kube-scheduler", "containerd", "runc", "catatonit");
         Chart.assumeInstalled("buildah", "debootstrap", "iptables", "ip", "sysctl", "openssl", "curl", "script");
@@ -40,9 +49,11 @@ class ChartPodsIT {
         Cli.run(script("build-image"), List.of(IMAGES, "--prebuilt"), Map.of(), 1800)
                 .ok();
         List<String> command = new ArrayList<>(List.of(
-                script("with-kubernetes"), IMAGES, TestDirs.fresh("pods-host").toString()));
-        command.addAll(KubernetesGuideScenario.java(KubernetesGuideScenario.class));
-        Path log = Checkout.scratch().resolve("pods-scenario.log");
+                script("with-kubernetes"),
+                IMAGES,
+                TestDirs.fresh(name + "-host").toString()));
+        command.addAll(KubernetesGuideScenario.java(scenario));
+        Path log = Checkout.scratch().resolve(name + "-scenario.log");
         Process process = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile())

@@ -44,6 +44,18 @@ class DockerFilesTest {
     }
 
     @Test
+    void theManifestOfAMoveFitsTheImageAndTheAlerts() {
+        assertThat(matches("move.yml", "(?:runAsUser|runAsGroup|fsGroup): (\\d+)"))
+                .containsOnly(matches("Dockerfile", "useradd --uid (\\d+)").getFirst());
+        assertThat(matches("move.yml", "(?:io/port: \"|0\\.0\\.0\\.0:|containerPort: )(\\d+)"))
+                .containsExactly("9465", "9465", "9465");
+        assertThat(matches("move.yml", "^ +job: (\\S+)"))
+                .singleElement()
+                .matches(job -> job.matches(
+                        matches("alerts.yml", "expr: up\\{job=~\"([^\"]+)\"}").getFirst()));
+    }
+
+    @Test
     void prometheusScrapesEveryNode() {
         String port =
                 matches("compose.yaml", "KAFKA_METRICS_LISTENER: \\S+:(\\d+)").get(0);

@@ -111,7 +111,7 @@ final class KubernetesGuideScenario {
         commands.forEach(terminal::run);
     }
 
-    private static Cli.Result kubectl(String words) {
+    static Cli.Result kubectl(String words) {
         return Cli.run("kubectl", List.of(("-n kafka " + words).split(" ")));
     }
 
@@ -143,9 +143,7 @@ final class KubernetesGuideScenario {
         assertThat(terminal.attempt(impatient(install.get(helm))).exitCode()).isNotZero();
         Files.write(values, GUIDE.code(TRIAL, "yaml"), APPEND);
 
-        Files.writeString(
-                dir.resolve("backup.yaml"),
-                """
+        Files.writeString(dir.resolve("backup.yaml"), """
                 apiVersion: v1
                 kind: PersistentVolumeClaim
                 metadata: {name: backup}
@@ -162,27 +160,35 @@ final class KubernetesGuideScenario {
                         + Files.readString(dir.resolve("admin-password")).strip() + "\";");
     }
 
-    private void mirror() throws IOException {
-        source = new ForkedSource("pods", SourceKafka.Spec.of(Sources.NEWEST));
-        // It starts on the loopback interface, which pods do not reach.
-        String host = System.getenv("HOST_IP");
-        Path config = Checkout.scratch().resolve("source-pods/node1.properties");
-        source.stop(1);
+    /** Kafka starts on the loopback interface, which pods do not reach. */
+    static SourceKafka startKafka(String name) throws IOException {
+        SourceKafka kafka = new ForkedSource(name, SourceKafka.Spec.of(Sources.NEWEST));
+        Path config = Checkout.scratch().resolve("source-" + name + "/node1.properties");
+        kafka.stop(1);
         Files.writeString(
                 config,
                 Files.readString(config)
                         .replace(
                                 "advertised.listeners=PLAINTEXT://127.0.0.1",
-                                "advertised.listeners=PLAINTEXT://" + host)
+                                "advertised.listeners=PLAINTEXT://" + System.getenv("HOST_IP"))
                         .replace("listeners=PLAINTEXT://127.0.0.1", "listeners=PLAINTEXT://0.0.0.0"));
-        source.resume(1);
+        kafka.resume(1);
+        return kafka;
+    }
+
+    static String addressForPods(SourceKafka kafka) {
+        return kafka.bootstrap().replace("127.0.0.1", System.getenv("HOST_IP"));
+    }
+
+    private void mirror() throws IOException {
+        source = startKafka("pods");
         Fill.create(source.bootstrap(), ORDERS, PARTITIONS, Map.of());
         Fill.create(source.bootstrap(), URGENT, PARTITIONS, Map.of());
 
         Files.writeString(
                 dir.resolve("mirrors.yaml"),
                 "mirrors: [{name: prod, topics: [%s, %s], source: ['%s']}]"
-                        .formatted(ORDERS, URGENT, source.bootstrap().replace("127.0.0.1", host)));
+                        .formatted(ORDERS, URGENT, addressForPods(source)));
         Files.writeString(dir.resolve("prod-password"), "unused");
         Files.copy(dir.resolve("ca.crt"), dir.resolve("ca.pem"));
         follow(commands("Mirrors"));
@@ -261,12 +267,7 @@ final class KubernetesGuideScenario {
         awaitAvailable();
         List<String> before = podIds();
         for (int id = 0; id < 3; id++) {
-            String pod = "dr-kagami-" + id;
-            Path eviction = Files.writeString(
-                    dir.resolve("eviction.json"),
-                    "{\"apiVersion\": \"policy/v1\", \"kind\": \"Eviction\", \"metadata\": {\"name\": \"%s\"}}"
-                            .formatted(pod));
-            String evict = "create --raw /api/v1/namespaces/kafka/pods/" + pod + "/eviction -f " + eviction;
+            String evict = eviction(dir, "dr-kagami-" + id);
             if (id > 0) {
                 assertThat(kubectl(evict).exitCode()).as("a second eviction").isNotZero();
             }
@@ -275,6 +276,15 @@ final class KubernetesGuideScenario {
         Eventually.succeeds(PATIENCE, () -> assertThat(podIds()).hasSize(3).doesNotContainAnyElementsOf(before));
         awaitAvailable();
         assertThat(measure("evictions").shortCache()).isLessThanOrEqualTo(LONGEST_WRITE);
+    }
+
+    /** Returns the words for {@link #kubectl}. */
+    static String eviction(Path dir, String pod) throws IOException {
+        Path eviction = Files.writeString(
+                dir.resolve("eviction.json"),
+                "{\"apiVersion\": \"policy/v1\", \"kind\": \"Eviction\", \"metadata\": {\"name\": \"%s\"}}"
+                        .formatted(pod));
+        return "create --raw /api/v1/namespaces/kafka/pods/" + pod + "/eviction -f " + eviction;
     }
 
     private static void awaitSuccess(String kubectlWords) {
@@ -302,8 +312,9 @@ final class KubernetesGuideScenario {
         String volumeOfClaim = "get pvc/data-dr-kagami-1 -o jsonpath={.spec.volumeName}";
         String lost = kubectl(volumeOfClaim).ok().out();
         follow(commands("Replace a lost volume"));
-        Eventually.within(PATIENCE).pollInterval(Duration.ofSeconds(1)).until(() -> !List.of("", lost)
-                .contains(kubectl(volumeOfClaim).out()));
+        Eventually.within(PATIENCE)
+                .pollInterval(Duration.ofSeconds(1))
+                .until(() -> !List.of("", lost).contains(kubectl(volumeOfClaim).out()));
         awaitAvailable();
         measure("replacement of a volume");
     }

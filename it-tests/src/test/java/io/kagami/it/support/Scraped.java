@@ -3,6 +3,11 @@ package io.kagami.it.support;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.monitoring.metrics.MetricCatalogue;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
 
@@ -10,6 +15,15 @@ import java.util.Optional;
 public record Scraped(String text) {
     public static Scraped of(KagamiProcess node) {
         return new Scraped(node.http("/metrics").body());
+    }
+
+    /** Fails unless the route returns 200. */
+    public static Scraped of(String url) {
+        try (InputStream body = URI.create(url).toURL().openStream()) {
+            return new Scraped(new String(body.readAllBytes(), StandardCharsets.UTF_8));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /** @param series the name and the labels as they are printed */
