@@ -104,7 +104,7 @@ final class Status {
     private List<Finding> leftovers() {
         List<String> finished = stored.topicsIn(Stage.FINISHED);
         Leftovers leftovers = new Leftovers(move, source);
-        return Stream.concat(leftovers.lateWrites(finished).stream(), leftovers.lateCommits(finished, name -> true).stream()).toList();
+        return Stream.of(Finish.gaps(stored, stored.topicsIn(Stage.COPYING)), leftovers.lateWrites(finished), leftovers.lateCommits(finished, name -> true)).flatMap(List::stream).toList();
     }
 
     /** It omits a topic of which a partition does not respond. */
@@ -199,6 +199,6 @@ final class Status {
                 .filter(group ->
                         !Collections.disjoint(group.writes(), topics) || !Collections.disjoint(group.topics(), topics))
                 .forEach(group -> options.addAll(List.of("--groups", CommandText.group(group.group()))));
-        return options;
+        return List.copyOf(options);
     }
 }

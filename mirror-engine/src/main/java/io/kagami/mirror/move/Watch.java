@@ -56,7 +56,8 @@ final class Watch {
         List<Finding> problems = new ArrayList<>(ofCopy);
         MoveStatus status = new Status(move, source)
                 .read(Applications.NONE, Map.of(), name -> (move.stored().isCopiedBack(name) ? back : copy).lagMs(name), problems);
-        move.process().onReading(new MoveProcess.Reading(status, problems, ofCopy, Pauses.nowMs()));
+        List<String> behind = Stream.concat(copy.behind().stream(), back.behind().stream().filter(move.stored()::isCopiedBack)).toList();
+        move.process().onReading(new MoveProcess.Reading(status, problems, ofCopy, behind, Pauses.nowMs()));
         move.view().warn(problems.stream().filter(problem -> !known.contains(kind(problem))).toList());
         known = problems.stream().map(Watch::kind).collect(Collectors.toSet());
         if (copy.hasCaughtUp()) {
