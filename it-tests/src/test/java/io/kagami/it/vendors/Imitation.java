@@ -4,6 +4,7 @@ import io.kagami.it.vendors.Profile.Trait;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
@@ -20,11 +21,21 @@ import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.protocol.MessageUtil;
+import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 
 /** Turns Apache Kafka's responses into those of a {@link Profile}. Thread-safe. */
 final class Imitation {
     private static final String RESOURCE_IDS = "UserV2:*";
+    private static final Set<ApiKeys> OF_CLUSTER = Set.of(
+            ApiKeys.DESCRIBE_ACLS,
+            ApiKeys.CREATE_ACLS,
+            ApiKeys.DELETE_ACLS,
+            ApiKeys.DESCRIBE_LOG_DIRS,
+            ApiKeys.DESCRIBE_CLIENT_QUOTAS,
+            ApiKeys.DESCRIBE_USER_SCRAM_CREDENTIALS,
+            ApiKeys.LIST_PARTITION_REASSIGNMENTS);
 
     private final Profile profile;
     private final Map<ApiKeys, Short> versions;
@@ -54,6 +65,8 @@ final class Imitation {
             return new RebuiltFetch(fetch, batchAlignment).through(broker);
         } else if (request instanceof DescribeAclsRequestData acls && profile.has(Trait.HAS_RESOURCE_IDS)) {
             return describeAcls(acls, broker);
+        } else if (profile.has(Trait.DENIES_CLUSTER) && OF_CLUSTER.contains(ApiKeys.forId(request.apiKey()))) {
+            return denial(request);
         }
         ApiMessage response = broker.exchange(request);
         if (response instanceof ApiVersionsResponseData apis) {
@@ -63,6 +76,9 @@ final class Imitation {
             hideInternalTopics(metadata, ((MetadataRequestData) request).topics() == null);
         } else if (response instanceof DescribeClusterResponseData cluster) {
             cluster.brokers().forEach(node -> node.setPort(port));
+            if (profile.has(Trait.DENIES_CLUSTER)) {
+                cluster.setClusterAuthorizedOperations(0);
+            }
         } else if (response instanceof FindCoordinatorResponseData found) {
             found.setPort(found.coordinators().isEmpty() ? port : 0);
             found.coordinators().forEach(node -> node.setPort(port));
@@ -70,6 +86,15 @@ final class Imitation {
             configs.results().forEach(this::changeConfigs);
         }
         return response;
+    }
+
+    private static ApiMessage denial(ApiMessage request) {
+        short version = request.highestSupportedVersion();
+        return AbstractRequest.parseRequest(
+                        ApiKeys.forId(request.apiKey()), version, MessageUtil.toByteBufferAccessor(request, version))
+                .request
+                .getErrorResponse(Errors.CLUSTER_AUTHORIZATION_FAILED.exception())
+                .data();
     }
 
     private void limit(ApiVersionsResponseData apis) {
@@ -97,6 +122,8 @@ final class Imitation {
         ConfigResource.Type type = ConfigResource.Type.forId(result.resourceType());
         if (type == ConfigResource.Type.GROUP && profile.has(Trait.DENIES_GROUP_CONFIGS)) {
             result.setConfigs(List.of()).setErrorCode(Errors.GROUP_AUTHORIZATION_FAILED.code());
+        } else if (type == ConfigResource.Type.BROKER && profile.has(Trait.DENIES_CLUSTER)) {
+            result.setConfigs(List.of()).setErrorCode(Errors.CLUSTER_AUTHORIZATION_FAILED.code());
         } else if (type == ConfigResource.Type.TOPIC
                 && result.errorCode() == 0
                 && profile.has(Trait.KEEPS_TOMBSTONES)) {

@@ -172,6 +172,14 @@ final class GroupSwitch {
         SortedSet<String> read = topicsOf(due.keySet());
         read.retainAll(Set.copyOf(stored.topicsIn(Stage.COPYING)));
         refusals.addAll(gaps.apply(List.copyOf(read)));
+        refusals.addAll(new TargetMarkers(move.source(), move.target())
+                .readerRefusals(
+                        topicsOf(due.keySet().stream()
+                                        .filter(name -> !due.get(name).switched())
+                                        .toList())
+                                .stream()
+                                .filter(name -> read.contains(name) && !finishing.contains(name))
+                                .toList()));
         if (refusals.isEmpty()) {
             delays.addAll(awaitTopics(read, due.values()));
         }

@@ -20,6 +20,7 @@ import io.kagami.protocol.move.Finding.Code;
 import io.kagami.protocol.move.PlanSummary;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.platform.Tasks;
+import io.kagami.protocol.status.MarkerNeed;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -65,6 +66,9 @@ final class Planner {
     private final List<NewTopic> creations = new ArrayList<>();
     private final Map<String, Notice> noFillers = new HashMap<>();
 
+    /** By topic, why its samples have offsets that would become markers. */
+    private final Map<String, MarkerNeed> markerNeeds = new HashMap<>();
+
     /** The topics whose copy has begun, so that the samples say little about what is left. */
     private final Set<String> continued = new HashSet<>();
 
@@ -102,9 +106,9 @@ final class Planner {
         onShareGroups(topics, listing);
         Map<String, Integer> existing = Map.of();
         List<Acl> acls = List.of();
-        if (!target.supports(ApiKeys.DESCRIBE_PRODUCERS) || !target.supports(ApiKeys.WRITE_TXN_MARKERS)) {
+        if (!target.supports(ApiKeys.DESCRIBE_PRODUCERS)) {
             refusals.add(Code.TARGET_UNSUPPORTED.of(
-                    null, "the target must be Apache Kafka 2.8 or later, and accept WriteTxnMarkers from a client"));
+                    null, "the target must be Apache Kafka 2.8 or later, and serve DescribeProducers"));
         } else {
             existing = checkTargetTopics(names);
             checkTargetGroups(groups);
@@ -124,6 +128,13 @@ final class Planner {
                     .toList();
             boolean toKagami = !unseen.isEmpty() && target.isKagami();
             unseen.forEach(topic -> judgeSamples(topic, toKagami));
+            refusals.addAll(new TargetMarkers(source, target)
+                    .refusals(
+                            admitted.stream()
+                                    .filter(name -> !continued.contains(name))
+                                    .sorted()
+                                    .toList(),
+                            markerNeeds));
         }
         Forecast forecast = new Forecast(topics, noFillers, Pauses.wallMs(), roundTripMs(), bytesPerSecond);
         warnings.addAll(forecast.warnings());
@@ -296,6 +307,7 @@ final class Planner {
         Notice obstacle = noFillers.get(topic.name());
         SampledOutlook outlook = new SampledOutlook(
                 topic, obstacle == null ? null : obstacle.values().get("reason"), Pauses.wallMs());
+        outlook.markerNeed().ifPresent(need -> markerNeeds.put(topic.name(), need));
         outlook.unfilledGaps()
                 .filter(cause -> !acceptsMarkers && !toKagami)
                 .or(outlook::excess)

@@ -1,5 +1,6 @@
 package io.kagami.mirror.move;
 
+import io.kagami.protocol.status.MarkerNeed;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.Traces;
@@ -29,12 +30,20 @@ record SampledOutlook(SourceTopic topic, String noFillers, long nowMs) {
         return topic.partitions().stream().map(log -> log.traces(fills(log))).toList();
     }
 
+    Optional<MarkerNeed> markerNeed() {
+        return MarkerNeed.of(traces(), hasUnfilledGaps());
+    }
+
+    private boolean hasUnfilledGaps() {
+        return topic.partitions().stream().anyMatch(log -> log.hasGaps() && !fills(log));
+    }
+
     List<Notice> differences() {
         return Traces.notices(traces());
     }
 
     Optional<Notice> unfilledGaps() {
-        return isCompacted() && topic.partitions().stream().anyMatch(log -> log.hasGaps() && !fills(log))
+        return isCompacted() && hasUnfilledGaps()
                 ? Optional.of(
                         StatusCode.PUSH_NEEDS_CLEANER.of("reason", noFillers == null ? Traces.YOUNG_GAPS : noFillers))
                 : Optional.empty();

@@ -194,8 +194,9 @@ final class Status {
         List<MoveStatus.Group> waiting = groups.stream()
                 .filter(group -> group.cluster() == Cluster.SOURCE)
                 .toList();
+        List<String> unfit = new TargetMarkers(move.source(), move.target()).unfitForReaders(open);
         Optional<String> reader = waiting.stream()
-                .filter(group -> group.writes().isEmpty())
+                .filter(group -> group.writes().isEmpty() && Collections.disjoint(group.topics(), unfit))
                 .map(MoveStatus.Group::group)
                 .findFirst();
         if (reader.isPresent()) {

@@ -23,7 +23,7 @@ public interface PushCalls {
     /**
      * The target's side of a partition that is to be pushed.
      *
-     * @param canFill whether the principal may delete the records that advance an empty log
+     * @param canFill whether the principal may delete the records that advance an empty log, or may write no markers in their place
      * @param retention if it is not empty, an empty target gets only the records that it retains with these configs
      * @param sweeps whether the target's cleaner can remove fillers
      */
@@ -40,6 +40,10 @@ public interface PushCalls {
 
         public Target(Uuid topicId, TargetLog log, boolean compacted, boolean canFill) {
             this(topicId, log, compacted, canFill, Map.of(), false);
+        }
+
+        public Target filling(boolean fills) {
+            return new Target(topicId, log, compacted, fills, retention, sweeps);
         }
 
         /** As if the log ended at the offset. */

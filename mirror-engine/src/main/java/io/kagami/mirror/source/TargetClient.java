@@ -163,11 +163,6 @@ public record TargetClient(Flow flow, SourceCluster cluster, Map<String, String>
                 "operations", Texts.named(operations, AclOperation::name), "resource", "topic " + topic);
     }
 
-    public static Notice markersDenied() {
-        return StatusCode.PUSH_DENIED.of(
-                "operations", "ALTER (before Kafka 3.8, CLUSTER_ACTION)", "resource", "the cluster");
-    }
-
     /** Whether a field of authorized operations has this one. A field that the target has not filled allows all. */
     public static boolean allows(int operations, AclOperation operation) {
         return operations == Integer.MIN_VALUE || (operations & (1 << operation.code())) != 0;

@@ -112,6 +112,10 @@ final class MoveWords {
             case PUSH_TO_SOURCE -> "the target is the same cluster as the source. Check its address";
             case PUSH_DENIED ->
                 "the target denies {operations} on {resource}. Allow that to the principal of --to-config";
+            case PUSH_NEEDS_MARKERS ->
+                "the target forbids transaction markers, which the topic needs< at offset {offset}><, because {reason}>."
+                        + " Allow ALTER (before Kafka 3.8, CLUSTER_ACTION) on its cluster to the principal of --to-config."
+                        + " If its service does not offer that, leave the topic out with --exclude, or --abandon a copy that has begun";
             case PUSH_UNSUPPORTED ->
                 "the target needs the requests of Apache Kafka 2.8, and message format 2: {reason}";
             case PUSH_MORE_PARTITIONS ->

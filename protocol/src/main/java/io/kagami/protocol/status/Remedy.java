@@ -377,8 +377,10 @@ public enum Remedy {
     TIER_TARGET(
             "Turn tiered storage on for the target's brokers. If their disks can hold the whole topic, create it there instead, with remote.storage.enable=false if the target knows that config"),
     ALLOW_SWEEP(
-            "Turn the target's log cleaner on, and allow DESCRIBE_CONFIGS on its cluster and those changes of the topic's configs."
-                    + " If the records are too young, wait. To have the markers instead, add --accept-markers"),
+            "Remove that cause on the target. If the records are too young, wait. To have the markers instead, add --accept-markers"),
+    ALLOW_MARKERS(
+            "Allow ALTER (before Kafka 3.8, CLUSTER_ACTION) on the target's cluster. If its service does not offer that, the topic cannot have its offsets there",
+            "recover NAME --topics TOPICS"),
     STOP_READERS("Stop all such consumers, and confirm that at the prompt or with --consumers-stopped"),
     STOP_WRITERS("Stop them, and let their transactions end"),
     PUSH_AGAIN(

@@ -1310,6 +1310,10 @@ public enum StatusCode {
             DIFFERS,
             "the topic's gaps would become markers, which mislead a search by time and reach some clients as records, because {reason}",
             Remedy.ALLOW_SWEEP),
+    PUSH_NEEDS_MARKERS(
+            DIFFERS,
+            "the target forbids transaction markers, which the topic needs< at offset {offset}><, because {reason}>",
+            Remedy.ALLOW_MARKERS),
     PUSH_EXCEEDS_RETENTION(
             DIFFERS,
             "with the markers for its holes, partition {partition} takes about {bytes} bytes on the target, so retention.bytes={limit} would delete records;"

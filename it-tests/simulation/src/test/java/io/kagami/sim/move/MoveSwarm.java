@@ -54,7 +54,8 @@ final class MoveSwarm {
         ABANDONED,
         READER_BEFORE_ITS_TOPIC,
         GROUP_ON_BOTH_ACCEPTED,
-        FINISHED_BESIDE_FOLLOWER
+        FINISHED_BESIDE_FOLLOWER,
+        COMPACTED_WITHOUT_MARKERS
     }
 
     /** What a person does wrong. */
@@ -76,6 +77,10 @@ final class MoveSwarm {
     private final Set<Application> switching = new HashSet<>();
     private final List<Reader> readers = new ArrayList<>();
     private final boolean follows;
+
+    /** Whether the new cluster takes markers. If not, no application has transactions. */
+    private final boolean marks;
+
     private boolean accepted;
     private final MoveFaults faults;
     private final List<Fault> kinds;
@@ -96,7 +101,11 @@ final class MoveSwarm {
         this.hazard = random.nextBoolean() ? Hazard.NONE : pick(List.of(Hazard.values()));
         world.nextApis.replicationMsMax = pick(List.of(5, 50, 200));
         this.follows = random.nextBoolean();
-        simulated.describe(hazard + " " + kinds + (follows ? " followed" : ""));
+        this.marks = random.nextInt(4) > 0;
+        if (!marks) {
+            world.nextApis.denyCluster();
+        }
+        simulated.describe(hazard + " " + kinds + (follows ? " followed" : "") + (marks ? "" : " without markers"));
     }
 
     /** Returns the hash of the run. */
@@ -143,9 +152,10 @@ final class MoveSwarm {
             world.old.log(topic, 0).appendCompacted(random.nextInt(50), 0, 0);
             world.old.produce(world.old.log(topic, 0));
         }
-        applications.add(new Application(world, topic, !compacted && random.nextBoolean()));
+        applications.add(new Application(world, topic, marks && !compacted && random.nextBoolean()));
         applications.getLast().start(pick(List.of(300, 2_000)));
-        for (int count = random.nextInt(3); count > 0; count--) {
+        reach(Reached.COMPACTED_WITHOUT_MARKERS, compacted && !marks);
+        for (int count = compacted && !marks ? 0 : random.nextInt(3); count > 0; count--) {
             readers.add(new Reader(world, topic + "-reader-" + count, topic));
             readers.getLast().start(world.old);
         }

@@ -210,9 +210,38 @@ class FillerTest {
     }
 
     @Test
-    void aCleanerThatCannotBeSeenGetsMarkers() {
+    void aCleanerThatCannotBeSeenIsTakenToRun() {
         simulate(world -> {
             world.target.deny(ResourceType.CLUSTER, AclOperation.DESCRIBE_CONFIGS);
+            assertThat(codes(ok(world.operator.push(TOPIC)))).contains(StatusCode.PUSH_FILLERS);
+            handOver(world);
+        });
+    }
+
+    /** Fillers that stay would cost the target those records. */
+    @Test
+    void aCleanerThatCannotBeSeenGetsMarkersBehindTheTargetsOwnRecords() {
+        PushWorld.simulate(world -> {
+            world.source.create(TOPIC, PushWorld.PARTITIONS);
+            world.source.configs.put(TOPIC, new TreeMap<>(Map.of("cleanup.policy", "compact")));
+            world.source.logs(TOPIC).forEach(world.source::produce);
+            world.mirror.startMirror();
+            world.mirror.awaitEqual();
+            world.startAudits();
+            world.drain();
+            world.target.cleaners.enable(true);
+            world.target.deny(ResourceType.CLUSTER, AclOperation.DESCRIBE_CONFIGS);
+
+            ok(world.operator.push(TOPIC));
+
+            assertThat(push(world).target().sealBytes()).isZero();
+        });
+    }
+
+    @Test
+    void aCleanerThatIsOffGetsMarkers() {
+        simulate(world -> {
+            world.target.cleaners.enable(false);
             assertPlansMarkers(world);
         });
     }

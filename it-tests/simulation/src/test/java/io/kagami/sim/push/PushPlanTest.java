@@ -86,7 +86,7 @@ class PushPlanTest {
                 world.target.allowAll();
             }
             world.target.deny(ResourceType.CLUSTER, AclOperation.ALTER);
-            assertRefused(world, StatusCode.PUSH_DENIED);
+            assertRefused(world, StatusCode.PUSH_NEEDS_MARKERS);
             world.target.allowAll();
 
             List.of(AclOperation.CREATE, AclOperation.DELETE, AclOperation.ALTER)
@@ -224,8 +224,10 @@ class PushPlanTest {
 
     private static void assertRecreated(PushWorld world, long tailStart) {
         assertRefused(world, StatusCode.PUSH_TAIL);
-        unchanged(world, () -> assertThat(codes(ok(world.operator.push(TOPIC, Permit.RECREATE, Permit.DRY_RUN))))
-                .contains(StatusCode.PUSH_RECREATES));
+        unchanged(
+                world,
+                () -> assertThat(codes(ok(world.operator.push(TOPIC, Permit.RECREATE, Permit.DRY_RUN))))
+                        .contains(StatusCode.PUSH_RECREATES));
         Map<Long, SimpleRecord> tail = PushAudit.visible(world.log(0).history.tailMap(tailStart).values().stream()
                 .map(SourceLog.Batch::decode)
                 .toList());
@@ -243,8 +245,9 @@ class PushPlanTest {
     }
 
     private static void assertRefused(PushWorld world, StatusCode reason, Permit... permits) {
-        unchanged(world, () -> assertThat(refusal(world.operator.push(TOPIC, permits)))
-                .contains(reason));
+        unchanged(
+                world,
+                () -> assertThat(refusal(world.operator.push(TOPIC, permits))).contains(reason));
     }
 
     private static void unchanged(PushWorld world, Runnable command) {

@@ -119,6 +119,12 @@ public final class Target {
         denied.add(List.of(type, operation));
     }
 
+    /** As a managed service does. That forbids markers, too. */
+    public void denyCluster() {
+        EnumSet.range(AclOperation.READ, AclOperation.ALTER_CONFIGS)
+                .forEach(operation -> deny(ResourceType.CLUSTER, operation));
+    }
+
     public void allowAll() {
         denied.clear();
     }

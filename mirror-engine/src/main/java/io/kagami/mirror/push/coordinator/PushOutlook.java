@@ -2,6 +2,7 @@ package io.kagami.mirror.push.coordinator;
 
 import io.kagami.mirror.core.push.FinalConfigs;
 import io.kagami.mirror.peer.PushCalls;
+import io.kagami.protocol.status.MarkerNeed;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.Traces;
@@ -14,6 +15,12 @@ import java.util.Optional;
  * @param partitions none until all nodes have format 11
  */
 record PushOutlook(List<PushCalls.Outlook> partitions) {
+    static final PushOutlook NONE = new PushOutlook(List.of());
+
+    Optional<MarkerNeed> markerNeed() {
+        return MarkerNeed.of(traces(), partitions.stream().anyMatch(PushCalls.Outlook::gaps));
+    }
+
     List<Traces> traces() {
         return partitions.stream().map(PushCalls.Outlook::traces).toList();
     }

@@ -7,11 +7,13 @@ import io.kagami.mirror.core.push.PushProgress;
 import io.kagami.mirror.core.push.TargetConfigs;
 import io.kagami.mirror.core.push.TargetMemory.GroupPartition;
 import io.kagami.mirror.core.push.TargetMemory.SeenOffset;
+import io.kagami.mirror.core.role.TopicRole;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.push.coordinator.TargetReaders.Readers;
 import io.kagami.mirror.push.core.ConfigDiff;
 import io.kagami.mirror.source.TargetClient;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.status.MarkerNeed;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.PushCost;
 import io.kagami.protocol.status.StatusCode;
@@ -29,17 +31,17 @@ import org.apache.kafka.common.acl.AclOperation;
  * What the push of one topic would do, and why it cannot. It does no I/O: {@link PushPlanner} reads each fact, and calls the {@code after} methods in
  * their order here. After a refusal, it skips to {@link #afterOrigin}.
  *
- * @param traces what the push is expected to leave in each partition; none until all nodes have format 11
+ * @param outlook what the push is expected to leave in each partition
  */
-record PushPlan(TopicChoice choice, Surveys surveys, List<Traces> traces, Readers readers, PlanFindings findings) {
+record PushPlan(TopicChoice choice, Surveys surveys, PushOutlook outlook, Readers readers, PlanFindings findings) {
     static PushPlan of(TopicChoice choice) {
         Surveys surveys =
                 choice.contents() instanceof TargetContents.Present present ? present.surveys() : Surveys.NONE;
-        return new PushPlan(choice, surveys, List.of(), Readers.NONE, choice.findings());
+        return new PushPlan(choice, surveys, PushOutlook.NONE, Readers.NONE, choice.findings());
     }
 
     private PushPlan with(PlanFindings changed) {
-        return new PushPlan(choice, surveys, traces, readers, changed);
+        return new PushPlan(choice, surveys, outlook, readers, changed);
     }
 
     PushPlan refuse(Notice cause) {
@@ -55,7 +57,7 @@ record PushPlan(TopicChoice choice, Surveys surveys, List<Traces> traces, Reader
         return new PushPlan(
                 choice,
                 found,
-                traces,
+                outlook,
                 readers,
                 choice.recreates() ? findings : findings.refuse(found.obstacles().stream()));
     }
@@ -89,7 +91,7 @@ record PushPlan(TopicChoice choice, Surveys surveys, List<Traces> traces, Reader
                 next = next.refuse(outlook.overflow(last).stream());
             }
         }
-        return new PushPlan(choice, surveys, outlook.traces(), readers, next);
+        return new PushPlan(choice, surveys, outlook, readers, next);
     }
 
     /** A push that continues a log begins with the marker of a stop anyway. An undo has checked this before it has stopped the topic. */
@@ -109,7 +111,7 @@ record PushPlan(TopicChoice choice, Surveys surveys, List<Traces> traces, Reader
     /** @param found the groups that read the target's topic */
     PushPlan afterGroups(Readers found) {
         PlanFindings next = findings.note(PushResults.naming(StatusCode.PUSH_ACTIVE_CONSUMERS, found.active()));
-        return new PushPlan(choice, surveys, traces, found, next);
+        return new PushPlan(choice, surveys, outlook, found, next);
     }
 
     /** The refusal of an unrelated topic replaces all other findings, whose remedies would prepare its deletion. */
@@ -128,7 +130,20 @@ record PushPlan(TopicChoice choice, Surveys surveys, List<Traces> traces, Reader
         PushPlan next = missing.isEmpty()
                 ? this
                 : refuse(TargetClient.denied(missing, facts().local().name()));
-        return mayWriteMarkers ? next : next.refuse(TargetClient.markersDenied());
+        return mayWriteMarkers ? next : next.with(next.findings.refuse(markerRefusal().stream()));
+    }
+
+    /** Empty if records, fillers and empty records cover all offsets, as far as the leaders have read. */
+    private Optional<Notice> markerRefusal() {
+        TopicRole role = facts().local().role();
+        if (role.isMirrored() && facts().policy().drain().stopsTopics()) {
+            // The stop that precedes a relay's handover is yet to come.
+            return Optional.of(MarkerNeed.STOP.notice());
+        }
+        return outlook.markerNeed()
+                .or(() -> Optional.of(MarkerNeed.HOLES)
+                        .filter(any -> surveys.cost().holes() > 0))
+                .map(need -> (role.isStopped() ? MarkerNeed.STOP : need).notice());
     }
 
     TopicFacts facts() {
@@ -156,7 +171,7 @@ record PushPlan(TopicChoice choice, Surveys surveys, List<Traces> traces, Reader
         return (surveys.allowFillers()
                         ? facts().sweepingConfigs(choice.template(), choice.recreates())
                         : new PushConfigs(finalConfigs(), 0))
-                .after(traces);
+                .after(outlook.traces());
     }
 
     long firstOffset(MirrorPartition id) {
@@ -184,6 +199,7 @@ record PushPlan(TopicChoice choice, Surveys surveys, List<Traces> traces, Reader
     /** The push's configs depend on the transactions that the plan has found. */
     private PushProgress start(int partition) {
         PushProgress start = surveys.partitions().get(partition).start();
+        List<Traces> traces = outlook.traces();
         boolean transactions = !traces.isEmpty() && traces.get(partition).transactions();
         return start.with(start.traces().plus(new Traces(false, false, transactions, false, 0)));
     }

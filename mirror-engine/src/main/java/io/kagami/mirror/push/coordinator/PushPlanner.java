@@ -60,7 +60,21 @@ record PushPlanner(PushPeers peers, TopicFacts facts, boolean named) {
                 .thenCompose(whileOpen(this::readOutlook))
                 .thenCompose(whileOpen(this::readGroups))
                 .thenCompose(this::readOrigin)
-                .thenCompose(plan -> peers.topics().mayWriteMarkers(name()).thenApply(plan::afterRights));
+                .thenCompose(this::readRights);
+    }
+
+    /** A service that forbids markers may also lack topic IDs, which must show before the topic is created. */
+    private CompletableFuture<PushPlan> readRights(PushPlan plan) {
+        return peers.topics()
+                .mayWriteMarkers(name())
+                .thenCompose(may -> may || facts.target().exists()
+                        ? completedFuture(plan.afterRights(may))
+                        : peers.topics()
+                                .hasTopicIds(facts.target().controller())
+                                .thenApply(ids -> ids
+                                        ? plan.afterRights(false)
+                                        : plan.refuse(
+                                                StatusCode.PUSH_UNSUPPORTED.of("reason", "its topics have no IDs"))));
     }
 
     private String name() {
@@ -160,18 +174,28 @@ record PushPlanner(PushPeers peers, TopicFacts facts, boolean named) {
         boolean inUse = facts.policy().push().continuesLiveTopics()
                 && !empty
                 && facts.earlier().filter(Push::hasFillers).isEmpty();
-        return new TargetCleaner(peers)
+        // Only a new topic gets rid of fillers that no cleaner removes, and an undo has stopped the applications.
+        return new TargetCleaner(peers, pushedAll && !facts.options().undo())
                 .obstacle(trial(template), facts.sweepingConfigs(template, recreates), pushedAll)
                 .thenApply(obstacle -> obstacle.orElse(inUse ? TargetCleaner.IN_USE : null))
-                .thenCompose(noFillers -> peers.flow()
-                        .each(peers.mirror().partitionsOf(facts.local()), PushPeers.PARTITIONS_AT_ONCE, id -> {
-                            TargetLog log = recreates || id.partition() >= logs.size()
-                                    ? TargetLog.NEW
-                                    : logs.get(id.partition());
-                            PushCalls.Target partition = facts.partition(template, log, noFillers == null);
-                            return peers.atLeader(id, leader -> leader.survey(id, partition));
-                        })
-                        .thenApply(found -> new Surveys(found, noFillers)));
+                .thenCompose(noFillers -> mustFill()
+                        .thenCompose(fills -> peers.flow()
+                                .each(peers.mirror().partitionsOf(facts.local()), PushPeers.PARTITIONS_AT_ONCE, id -> {
+                                    TargetLog log = recreates || id.partition() >= logs.size()
+                                            ? TargetLog.NEW
+                                            : logs.get(id.partition());
+                                    PushCalls.Target partition = facts.partition(template, log, noFillers == null)
+                                            .filling(fills);
+                                    return peers.atLeader(id, leader -> leader.survey(id, partition));
+                                })
+                                .thenApply(found -> new Surveys(found, noFillers))));
+    }
+
+    /** Whether empty records advance a new log by even a few offsets. That needs DELETE, unless markers can do it. */
+    private CompletableFuture<Boolean> mustFill() {
+        return facts.target().allows(AclOperation.DELETE)
+                ? completedFuture(true)
+                : peers.topics().mayWriteMarkers(name()).thenApply(may -> !may);
     }
 
     private ConfigTrial trial(Template template) {

@@ -91,7 +91,7 @@ final class Sweeps {
                 .thenCompose(statuses -> !statuses.stream().allMatch(PushStatus::readyToSweep)
                         ? pause()
                         : peers.targetOf(topic)
-                                .thenCompose(found -> new TargetCleaner(peers.forTopic(topic.name()))
+                                .thenCompose(found -> new TargetCleaner(peers.forTopic(topic.name()), true)
                                         .obstacle(
                                                 peers.forTopic(topic.name())
                                                         .trial(

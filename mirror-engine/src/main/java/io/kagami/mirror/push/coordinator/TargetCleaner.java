@@ -12,8 +12,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Finds whether the target's cleaner can be made to remove a topic's fillers. Used on the mirror's loop only. */
-record TargetCleaner(PushPeers peers) {
+/**
+ * Finds whether the target's cleaner can be made to remove a topic's fillers. Used on the mirror's loop only.
+ *
+ * @param trustsHidden whether a cleaner that the target does not show is taken to run. If it does not, the sweep stalls, and nothing is handed over.
+ */
+record TargetCleaner(PushPeers peers, boolean trustsHidden) {
     private static final String ENABLED = "log.cleaner.enable";
     private static final String THREADS = "log.cleaner.threads";
 
@@ -53,7 +57,7 @@ record TargetCleaner(PushPeers peers) {
 
     private CompletableFuture<Optional<String>> ofBroker(int broker) {
         return peers.topics().brokerConfigs(broker, List.of(ENABLED, THREADS)).thenApply(values -> {
-            if (!values.containsKey(THREADS)) {
+            if (!values.containsKey(THREADS) && !trustsHidden) {
                 return Optional.of(
                         "the target does not show its cleaner's configs, which needs DESCRIBE_CONFIGS on its cluster");
             }

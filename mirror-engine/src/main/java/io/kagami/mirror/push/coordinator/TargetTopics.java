@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.kagami.mirror.core.push.TargetConfigs;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.source.TargetClient;
+import io.kagami.protocol.Causes;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.client.admin.ConfigCalls;
 import io.kagami.protocol.client.admin.ConfigEntry;
@@ -28,16 +29,13 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
-import org.apache.kafka.common.message.WriteTxnMarkersRequestData;
-import org.apache.kafka.common.message.WriteTxnMarkersRequestData.WritableTxnMarker;
-import org.apache.kafka.common.message.WriteTxnMarkersRequestData.WritableTxnMarkerTopic;
-import org.apache.kafka.common.message.WriteTxnMarkersResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Describes, creates, configures and deletes the target's topics. Used on the mirror's loop only. */
 public record TargetTopics(TargetClient client) {
     private static final int TIMEOUT_MS = 15_000;
+    private static final int METADATA_WITH_IDS = 10;
     private static final String PRODUCER_EXPIRY = "producer.id.expiration.ms";
 
     /** Before Kafka 3.4, this config also expired idempotent producers. */
@@ -108,17 +106,22 @@ public record TargetTopics(TargetClient client) {
                 response.brokers().stream().map(MetadataResponseBroker::nodeId).toList());
     }
 
-    /** Sends a marker for a partition that cannot exist, because the ACL that markers need depends on the release. */
+    /** False if the target denies them, or does not serve their API. */
     public CompletableFuture<Boolean> mayWriteMarkers(String topic) {
-        WritableTxnMarker marker = new WritableTxnMarker()
-                .setTopics(List.of(
-                        new WritableTxnMarkerTopic().setName(topic).setPartitionIndexes(List.of(Integer.MAX_VALUE))));
-        return client.sendToAny(
-                        new WriteTxnMarkersRequestData().setMarkers(List.of(marker)), WriteTxnMarkersResponseData.class)
-                .thenApply(response -> response.markers().stream()
-                        .flatMap(each -> each.topics().stream())
-                        .flatMap(each -> each.partitions().stream())
-                        .noneMatch(each -> each.errorCode() == Errors.CLUSTER_AUTHORIZATION_FAILED.code()));
+        return client.sendToAny(LogCalls.mayWriteMarkers(topic))
+                .exceptionallyCompose(failure ->
+                        Causes.of(failure) instanceof Halt halt && halt.notice().is(StatusCode.PUSH_UNSUPPORTED)
+                                ? completedFuture(false)
+                                : CompletableFuture.failedFuture(failure));
+    }
+
+    /** Whether a topic that the broker creates would have an ID. Not every broker that serves DescribeProducers is Apache Kafka. */
+    CompletableFuture<Boolean> hasTopicIds(int broker) {
+        return client.connect(broker).thenApply(connection -> {
+            try (connection) {
+                return connection.version(ApiKeys.METADATA.id).orElse(0) >= METADATA_WITH_IDS;
+            }
+        });
     }
 
     public CompletableFuture<Long> newProducerId() {

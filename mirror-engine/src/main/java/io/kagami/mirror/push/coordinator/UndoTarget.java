@@ -129,7 +129,7 @@ public final class UndoTarget {
         ConfigTrial trial = new ConfigTrial(peers.topics(), topic, copy.topic().partitions(), template);
         Map<String, String> retention = retention(template.configs(), own);
         PushConfigs sweeping = new PushConfigs(last, PushConfigs.sealBytes(last));
-        return new TargetCleaner(peers)
+        return new TargetCleaner(peers, false)
                 .obstacle(trial, sweeping, true)
                 .thenCompose(noFillers -> peers.outlook(
                                 copy, id -> 0, retention, noFillers.isEmpty() ? last.compactionLagMs() : -1)

@@ -256,7 +256,10 @@ final class PartitionPush {
         PushWriter writer = new PushWriter(context, this, log, claim, checked, round.sweep());
         phase = new Writing(round.index(), round.sweep(), writer);
         loop.post(this::advance);
-        return writer.ended();
+        return writer.ended()
+                .exceptionallyCompose(cause -> Causes.of(cause) instanceof MarkersForbidden forbidden
+                        ? forbidden.explain(context, id)
+                        : CompletableFuture.failedFuture(cause));
     }
 
     private void write(Writing writing) {

@@ -146,12 +146,14 @@ final class PartitionSweep implements CleanedRange.Target {
         FinalConfigs last = context.configs(id.topic(), push).last();
         long lagMs = last.compactionLagMs();
         long nowMs = context.flow().loop().nowMs();
+        // A sweep needs an offset behind the gap, which a relay may have yet to fetch.
+        long lastOffset = Math.max(markers.limit(), sourceEnd(log)) - 1;
         return !PushConfigs.toleratesSweep(last, push.isAllPushed()) || (lagMs > 0 && marked) || context.hasReaders(id)
                 ? now -> markers
                 : now -> new Filling(
                         markers.limit(),
                         sealBytes,
-                        Math.min(markers.limit() - 1, CleanedRange.cleanableOffset(now, lagMs, nowMs)),
+                        Math.min(lastOffset, CleanedRange.cleanableOffset(now, lagMs, nowMs)),
                         null);
     }
 

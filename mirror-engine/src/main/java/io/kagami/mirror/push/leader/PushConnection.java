@@ -241,6 +241,12 @@ final class PushConnection {
 
     /** The response has no offsets, and merges the errors of a partition's markers. Kafka serves the ListOffsets behind it only afterwards. */
     private CompletableFuture<Function<Sent, Long>> writeMarkers(List<Sent> runs) {
+        Connection connection = opened.join();
+        if (connection.version(ApiKeys.WRITE_TXN_MARKERS.id).isEmpty()) {
+            return CompletableFuture.completedFuture(sent -> {
+                throw new MarkersForbidden(sent.write().offset());
+            });
+        }
         WriteTxnMarkersRequestData request = new WriteTxnMarkersRequestData();
         runs.stream()
                 .collect(Collectors.groupingBy(
@@ -250,7 +256,6 @@ final class PushConnection {
         List<PartitionName> partitions =
                 runs.stream().map(each -> each.writer().at()).toList();
         // Kagami handles the requests of a connection concurrently.
-        Connection connection = opened.join();
         CompletableFuture<Function<PartitionName, Long>> ends =
                 connection.version(PrivateApi.DESCRIBE_CLUSTER_MIRRORS.key()).isPresent()
                         ? written.thenCompose(done -> context.logs().highWatermarks(connection, partitions))
@@ -266,7 +271,7 @@ final class PushConnection {
             return sent -> {
                 short error = TargetLogs.require(errors, sent.writer().at());
                 if (error == Errors.CLUSTER_AUTHORIZATION_FAILED.code()) {
-                    throw new Halt(TargetClient.markersDenied());
+                    throw new MarkersForbidden(sent.write().offset());
                 }
                 TargetClient.check(ApiKeys.WRITE_TXN_MARKERS, error, null);
                 return endOffsets.apply(sent.writer().at()) - sent.write().count();

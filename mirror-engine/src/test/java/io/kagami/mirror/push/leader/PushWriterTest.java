@@ -255,7 +255,11 @@ class PushWriterTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"NONE, false, ", "NOT_ENOUGH_REPLICAS, true, ", "CLUSTER_AUTHORIZATION_FAILED, false, PUSH_DENIED"})
+    @CsvSource({
+        "NONE, false, ",
+        "NOT_ENOUGH_REPLICAS, true, ",
+        "CLUSTER_AUTHORIZATION_FAILED, false, PUSH_NEEDS_MARKERS"
+    })
     void markersCountOnlyWithoutAnErrorAndAtTheirEndOffset(Errors error, boolean appended, String expected) {
         beginWithGap();
         markerError = error;

@@ -24,6 +24,10 @@ import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.message.ListTransactionsRequestData;
 import org.apache.kafka.common.message.ListTransactionsResponseData;
+import org.apache.kafka.common.message.WriteTxnMarkersRequestData;
+import org.apache.kafka.common.message.WriteTxnMarkersRequestData.WritableTxnMarker;
+import org.apache.kafka.common.message.WriteTxnMarkersRequestData.WritableTxnMarkerTopic;
+import org.apache.kafka.common.message.WriteTxnMarkersResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Requests about a broker's logs and their producers. */
@@ -52,6 +56,20 @@ public final class LogCalls {
                         () -> new ProducerId(response.producerId(), response.producerEpoch())));
     }
 
+    /** Sends a marker for a partition that cannot exist, because the ACL that markers need depends on the release. */
+    public static Call<Boolean> mayWriteMarkers(String topic) {
+        WritableTxnMarker marker = new WritableTxnMarker()
+                .setTopics(List.of(
+                        new WritableTxnMarkerTopic().setName(topic).setPartitionIndexes(List.of(Integer.MAX_VALUE))));
+        return Call.of(
+                new WriteTxnMarkersRequestData().setMarkers(List.of(marker)),
+                WriteTxnMarkersResponseData.class,
+                response -> response.markers().stream()
+                        .flatMap(each -> each.topics().stream())
+                        .flatMap(each -> each.partitions().stream())
+                        .noneMatch(each -> each.errorCode() == Errors.CLUSTER_AUTHORIZATION_FAILED.code()));
+    }
+
     public static Call<Map<TopicPartition, Result<List<ProducerState>>>> producers(
             Collection<TopicPartition> partitions) {
         DescribeProducersRequestData request = new DescribeProducersRequestData();
@@ -64,12 +82,13 @@ public final class LogCalls {
                                 .setPartitionIndexes(numbers)));
         return Call.of(request, DescribeProducersResponseData.class, response -> {
             Results<TopicPartition, List<ProducerState>> results = new Results<>(partitions);
-            response.topics().forEach(topic -> topic.partitions()
-                    .forEach(row -> results.add(
-                            new TopicPartition(topic.name(), row.partitionIndex()),
-                            row.errorCode(),
-                            row.errorMessage(),
-                            row::activeProducers)));
+            response.topics()
+                    .forEach(topic -> topic.partitions()
+                            .forEach(row -> results.add(
+                                    new TopicPartition(topic.name(), row.partitionIndex()),
+                                    row.errorCode(),
+                                    row.errorMessage(),
+                                    row::activeProducers)));
             return results.toMap();
         });
     }
@@ -88,9 +107,10 @@ public final class LogCalls {
         DescribeLogDirsRequestData request = new DescribeLogDirsRequestData();
         request.topics()
                 .addAll(Batches.byTopic(
-                        partitions, TopicPartition::partition, (name, numbers) -> new DescribableLogDirTopic()
-                                .setTopic(name)
-                                .setPartitions(numbers)));
+                        partitions,
+                        TopicPartition::partition,
+                        (name, numbers) ->
+                                new DescribableLogDirTopic().setTopic(name).setPartitions(numbers)));
         return Call.of(request, DescribeLogDirsResponseData.class, response -> {
             // Before version 3, a broker reports the missing ACL with an empty list.
             boolean denied = response.errorCode() == 0 && response.results().isEmpty();
@@ -103,11 +123,12 @@ public final class LogCalls {
 
     private static Directory directory(DescribeLogDirsResult result) {
         List<Replica> replicas = new ArrayList<>();
-        result.topics().forEach(topic -> topic.partitions()
-                .forEach(row -> replicas.add(new Replica(
-                        new TopicPartition(topic.name(), row.partitionIndex()),
-                        row.partitionSize(),
-                        row.isFutureKey()))));
+        result.topics()
+                .forEach(topic -> topic.partitions()
+                        .forEach(row -> replicas.add(new Replica(
+                                new TopicPartition(topic.name(), row.partitionIndex()),
+                                row.partitionSize(),
+                                row.isFutureKey()))));
         return new Directory(result.totalBytes(), result.usableBytes(), replicas);
     }
 
