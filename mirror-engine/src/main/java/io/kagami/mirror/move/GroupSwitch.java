@@ -226,6 +226,14 @@ final class GroupSwitch {
         if (!source.watch().knows(due.keySet())) {
             delays.add(Code.NO_PROGRESS.of(null, "the source's groups have not been read for long enough"));
         }
+        refusals.addAll(new TargetMarkers(move.source(), move.target())
+                .readerRefusals(
+                        topicsOf(due.keySet().stream()
+                                        .filter(name -> !due.get(name).switched())
+                                        .toList())
+                                .stream()
+                                .filter(name -> read.contains(name) && !finishing.contains(name))
+                                .toList()));
         if (refusals.isEmpty()) {
             delays.addAll(awaitTopics(read, due.values()));
         }
