@@ -51,10 +51,10 @@ record StatusLines(Screen screen, MoveStatus status, long nowMs) {
                 .filter(topic -> topic.stage() == MoveStatus.Stage.COPYING)
                 .map(MoveStatus.Topic::topic)
                 .collect(Collectors.toSet());
-        if (copying.isEmpty()) {
+        if (status.topics().stream().noneMatch(topic -> topic.stage().isCopied())) {
             return "has ended" + (status.followed() ? ", and its process still watches the source" : "");
         } else if (status.followed()) {
-            return "follows the source";
+            return "runs" + (status.bytesPerSecond() == null ? "" : " at up to " + Numbers.rate((double) status.bytesPerSecond()));
         }
         List<String> starving = status.groups().stream()
                 .filter(group -> group.cluster() != MoveStatus.Cluster.SOURCE)

@@ -24,7 +24,7 @@ class StatusLinesTest {
         PrintWriter nowhere = new PrintWriter(new StringWriter());
         return new StatusLines(
                 new Screen(nowhere, nowhere, true, 80, true, false),
-                new MoveStatus(followed, topics, groups, together, List.of(next)),
+                new MoveStatus(followed, null, topics, groups, together, List.of(next)),
                 NOW_MS);
     }
 

@@ -119,13 +119,13 @@ record Acceptance(MoveContext move, SourceReader source) {
             forward.adoptReceipts(() -> GroupReader.read(forward.source().wire(), group -> true));
         }
         List<Finding> refusals = new ArrayList<>(there.differences(names));
-        refusals.addAll(there.denials(names));
+        refusals.addAll(there.denials(names, false));
         refusals.addAll(back.differences(finished));
         if (twoWay) {
             refusals.addAll(back.denials(Stream.of(names, finished, stored.topicsIn(Stage.COPYING))
                     .flatMap(List::stream)
                     .filter(move::isInScope)
-                    .toList()));
+                    .toList(), true));
         }
         if (!refusals.isEmpty()) {
             return Optional.of(End.refused(names, refusals));

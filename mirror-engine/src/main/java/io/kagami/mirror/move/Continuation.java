@@ -49,9 +49,13 @@ record Continuation(MoveContext move) {
     /** The size of a log is only estimated. */
     private static final int SIZE_MARGIN = 2;
 
-    /** What a cluster lacks before a move can write to its topics. It only reads. */
-    static List<String> needs(Side side, List<String> topics) {
-        if (!side.supports(ApiKeys.DESCRIBE_PRODUCERS) || !side.supports(ApiKeys.WRITE_TXN_MARKERS) || !side.supports(ApiKeys.DESCRIBE_CLUSTER)) {
+    /**
+     * What a cluster lacks before a move can write to its topics. It only reads.
+     *
+     * @param markers whether it must take them. Otherwise the plan of each topic finds out if that is needed.
+     */
+    static List<String> needs(Side side, List<String> topics, boolean markers) {
+        if (!side.supports(ApiKeys.DESCRIBE_PRODUCERS) || !side.supports(ApiKeys.DESCRIBE_CLUSTER)) {
             return List.of("Apache Kafka 2.8 or later");
         }
         List<String> needs = new ArrayList<>();
@@ -68,8 +72,8 @@ record Continuation(MoveContext move) {
             }
         }
         int onCluster = side.wire().call(side.anyBroker(), MetadataCalls.clusterOperations());
-        if (Stream.of(AclOperation.ALTER, AclOperation.CLUSTER_ACTION).noneMatch(right -> TargetClient.allows(onCluster, right))) {
-            needs.add("ALTER on the cluster, or CLUSTER_ACTION before Kafka 3.8");
+        if (markers && (!side.supports(ApiKeys.WRITE_TXN_MARKERS) || Stream.of(AclOperation.ALTER, AclOperation.CLUSTER_ACTION).noneMatch(right -> TargetClient.allows(onCluster, right)))) {
+            needs.add("for markers, ALTER on the cluster, or CLUSTER_ACTION before Kafka 3.8");
         }
         return needs;
     }
@@ -82,14 +86,18 @@ record Continuation(MoveContext move) {
                 .toList();
     }
 
-    /** Why the target could not take the topics, once their writers have left it. */
-    List<Finding> denials(List<String> names) {
+    /**
+     * Why the target could not take the topics, once their writers have left it.
+     *
+     * @param lasting whether groups will depend on the copy, which must then not stop at the first marker
+     */
+    List<Finding> denials(List<String> names, boolean lasting) {
         if (names.isEmpty()) {
             return List.of();
         }
         Side target = move.target();
         List<Finding> refusals = new ArrayList<>();
-        List<String> needs = needs(target, names);
+        List<String> needs = needs(target, names, lasting);
         if (!needs.isEmpty()) {
             refusals.add(Code.TARGET_DENIES.of(
                     null,

@@ -154,7 +154,7 @@ final class MoveContext {
 
     void show(Plan made, Applications applications) {
         plan = made;
-        summary = made.summary(applications.sets(made.forecast().topics().stream().map(SourceTopic::name).toList(), Applications.Application::topics), Continuation.needs(source, made.admitted()));
+        summary = made.summary(applications.sets(made.forecast().topics().stream().map(SourceTopic::name).toList(), Applications.Application::topics), Continuation.needs(source, made.admitted(), true));
         view.plan(summary, stored.topics().size());
         warnings.addAll(made.warnings());
     }

@@ -15,9 +15,11 @@ import io.kagami.protocol.move.MoveStatus.Writer;
 import io.kagami.protocol.move.Outcome.State;
 import io.kagami.protocol.move.Users;
 import io.kagami.protocol.status.CommandText;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -68,7 +70,7 @@ final class Status {
     MoveStatus read(
             Applications applications, Map<String, List<Writer>> writers, ToLongFunction<String> lagMs, List<Finding> problems) {
         problems.addAll(leftovers());
-        Map<String, Long> lags = lags();
+        Map<String, Long> lags = lags(problems);
         if (!stored.opposite().topics().isEmpty() || !stored.opposite().groups().isEmpty()) {
             MoveContext reversed = move.reversed();
             SourceReader onTarget = new SourceReader(reversed.source(), group -> false);
@@ -76,7 +78,7 @@ final class Status {
             onTarget.readGroups();
             Status back = new Status(reversed, onTarget);
             problems.addAll(reversed.worded(back.leftovers()));
-            lags.putAll(back.lags());
+            lags.putAll(back.lags(problems));
         }
         List<MoveStatus.Group> groups = groups(applications, problems);
         List<MoveStatus.Topic> topics = stored.topics().keySet().stream()
@@ -107,14 +109,28 @@ final class Status {
         return Stream.of(Finish.gaps(stored, stored.topicsIn(Stage.COPYING)), leftovers.lateWrites(finished), leftovers.lateCommits(finished, name -> true)).flatMap(List::stream).toList();
     }
 
-    /** It omits a topic of which a partition does not respond. */
-    private Map<String, Long> lags() {
+    /**
+     * It omits a topic of which a partition does not respond.
+     *
+     * @param problems gets the topics whose copy is longer than its source. The node first waits a minute for the source to catch up.
+     */
+    private Map<String, Long> lags(List<Finding> problems) {
         List<String> names = stored.topicsIn(Stage.COPYING);
         ClusterMetadata onTarget = move.target().existing(names);
         Set<TopicPartition> created = Offsets.leaders(onTarget).keySet();
         Map<TopicPartition, Long> copied = new Offsets(move.target().wire()).ends(onTarget);
-        Map<TopicPartition, Long> starts =
-                new Offsets(move.source().wire()).starts(move.source().existing(names));
+        ClusterMetadata onSource = move.source().existing(names);
+        Map<TopicPartition, Long> starts = new Offsets(move.source().wire()).starts(onSource);
+        Set<String> reported = problems.stream().map(Finding::topic).collect(Collectors.toCollection(HashSet::new));
+        new Offsets(move.source().wire()).ends(onSource).forEach((partition, end) -> {
+            if (copied.getOrDefault(partition, 0L) > end && reported.add(partition.topic())) {
+                problems.addAll(move.worded(List.of(new Finding(
+                        StatusCode.PUSH_FOREIGN_WRITE.name(),
+                        partition.topic(),
+                        "the target's topic ends beyond the source's, so a producer has written to the wrong cluster, or the source has lost records",
+                        Fix.SAVE_AND_START_OVER))));
+            }
+        });
         Map<String, Long> lags = new HashMap<>();
         source.watch().stableEnds(names).forEach((partition, end) -> {
             long from = Math.max(copied.getOrDefault(partition, 0L), starts.getOrDefault(partition, 0L));

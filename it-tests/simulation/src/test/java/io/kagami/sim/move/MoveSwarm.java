@@ -162,7 +162,7 @@ final class MoveSwarm {
         }
         // A forgotten client may have used the old cluster after the last finish.
         finish(applications);
-        boolean twoWay = follows && random.nextBoolean();
+        boolean twoWay = follows && marks && random.nextBoolean();
         world.simulated.sleep(random.nextInt(10_000));
         world.simulated.scheduler().after(random.nextInt(8_000), application::stop);
         own.stream().filter(reader -> !twoWay || random.nextBoolean()).forEach(Reader::stop);

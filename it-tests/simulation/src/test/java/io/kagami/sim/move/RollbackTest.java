@@ -219,7 +219,6 @@ class RollbackTest {
             useNewCluster(world);
             world.simulated.sleep(15_000);
             world.old.produce(world.old.log(TOPIC, 0));
-            world.simulated.sleep(30_000);
 
             assertThat(world.run(STATUS).errors()).extracting(Finding::fix).containsExactly(Finding.Fix.END_COPY_BACK);
             assertThat(world.rollBack(TOPICS, FORCE).state()).isEqualTo(Outcome.State.FAILED);
