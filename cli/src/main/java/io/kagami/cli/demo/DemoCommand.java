@@ -82,7 +82,7 @@ public final class DemoCommand implements Callable<Integer> {
     @Option(
             names = "--move",
             description =
-                    "Instead of mirroring, move the sample data to a second Kafka with 'kagami move'. Cannot be used with the options above.")
+                    "Instead of mirroring, move the sample data to a second Kafka with 'kagami move', and roll a topic back. Cannot be used with the options above.")
     private boolean move;
 
     @Option(names = "--once", description = "Exit after the comparison, with code 0 if all partitions are identical.")

@@ -34,31 +34,50 @@ record KafkaMove(Demo.Plan plan, Wire source, Wire target, Screen screen, Steps 
         quote(copy);
 
         steps.begin("Producing and consuming on the source");
-        long committed = useSource();
+        long committed = use(source);
         steps.done("The applications produced " + LATER_RECORDS + " more records, committed offset "
                 + Numbers.count(committed) + " and stopped");
+
+        steps.begin("Moving the group " + GROUP + " before its topic");
+        List<String> wave = move(ExitCode.DONE, "--finish", "--groups", GROUP);
+        requireSameUnread(source, committed, target, "target");
+        quote(wave);
 
         steps.begin("Finishing the move");
         List<String> finish = move(ExitCode.DONE, "--finish");
         steps.done("Finished the move");
         quote(finish);
 
+        requireSameRecords("target");
+
+        steps.begin("Producing and consuming on the target, and rolling " + ORDERS.topic() + " back");
+        long later = use(target);
+        List<String> rollback = move(ExitCode.DONE, "--roll-back", "--topics", ORDERS.topic());
+        steps.done("Rolled back, with the " + LATER_RECORDS + " records that only the target had");
+        quote(rollback);
+        requireSameRecords("source");
+        steps.begin("Consuming from the source as group " + GROUP);
+        requireSameUnread(target, later, source, "source");
+    }
+
+    private void requireSameRecords(String copy) {
         steps.begin("Reading the visible records from both clusters");
         Map<TopicPartition, VisibleRecords> all = VisibleRecords.readAll(source, SampleData.topics());
         VisibleRecords.requireEqual(all, VisibleRecords.readAll(target, SampleData.topics()));
-        steps.done("The target has the same " + VisibleRecords.total(all)
+        steps.done("The " + copy + " has the same " + VisibleRecords.total(all)
                 + " records: offsets, keys, values, headers, timestamps");
+    }
 
-        steps.begin("Consuming from the target as group " + GROUP);
-        long offset = new Groups(target).committed(GROUP).getOrDefault(ORDERS, 0L);
-        Map<TopicPartition, VisibleRecords> unread = VisibleRecords.read(source, Map.of(ORDERS, committed));
-        VisibleRecords.requireEqual(unread, VisibleRecords.read(target, Map.of(ORDERS, offset)));
-        steps.done("Group " + GROUP + " continued at offset " + Numbers.count(offset) + " on the target: it read the "
+    private void requireSameUnread(Wire left, long committed, Wire reached, String name) {
+        long offset = new Groups(reached).committed(GROUP).getOrDefault(ORDERS, 0L);
+        Map<TopicPartition, VisibleRecords> unread = VisibleRecords.read(left, Map.of(ORDERS, committed));
+        VisibleRecords.requireEqual(unread, VisibleRecords.read(reached, Map.of(ORDERS, offset)));
+        steps.done("Group " + GROUP + " continued at offset " + Numbers.count(offset) + " on the " + name + ": it read the "
                 + VisibleRecords.total(unread) + " remaining records");
     }
 
     /** Returns the offset that the group has committed. */
-    private long useSource() {
+    private long use(Wire cluster) {
         BatchBuilder batch = new BatchBuilder(Codec.ZSTD);
         for (int i = 0; i < LATER_RECORDS; i++) {
             batch.append(
@@ -67,12 +86,12 @@ record KafkaMove(Demo.Plan plan, Wire source, Wire target, Screen screen, Steps 
                     StandardCharsets.UTF_8.encode("{}"),
                     List.of());
         }
-        SourceWriter writer = new SourceWriter(source);
+        SourceWriter writer = new SourceWriter(cluster);
         writer.findLeaders(ORDERS.topic());
         writer.produce(ORDERS.topic(), ORDERS.partition(), batch.build(), null);
         writer.flush();
-        long offset = new Offsets(source)
-                        .ends(source.metadata(List.of(ORDERS.topic())))
+        long offset = new Offsets(cluster)
+                        .ends(cluster.metadata(List.of(ORDERS.topic())))
                         .get(ORDERS)
                 - UNREAD_RECORDS;
         writer.commit(GROUP, ORDERS.topic(), Map.of(ORDERS.partition(), offset));
@@ -88,7 +107,7 @@ record KafkaMove(Demo.Plan plan, Wire source, Wire target, Screen screen, Steps 
                 "--dir",
                 dir.resolve("move").toString()));
         command.addAll(List.of(options));
-        Path log = dir.resolve("move-" + exitCode + ".log");
+        Path log = dir.resolve("move-" + Integer.toHexString(List.of(options).hashCode()) + ".log");
         try (ChildJvm move = ChildJvm.start("The move", command, log)) {
             if (move.exitCode(TIMEOUT_MS) != exitCode) {
                 throw new DemoFailed("The move failed:\n" + ChildJvm.tail(log, 20));

@@ -99,9 +99,12 @@ class DemoIT {
                 .containsSubsequence(
                         "Move 6 topics",
                         "committed offset 10,250",
+                        "continued at offset 10,250 on the target",
                         "Moved 6 topics",
                         "The target has the same",
-                        "continued at offset 10,250");
+                        "Rolled back 1 topic",
+                        "The source has the same",
+                        "continued at offset 10,750 on the source");
     }
 
     @Test

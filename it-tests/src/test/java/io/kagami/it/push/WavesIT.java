@@ -167,7 +167,7 @@ class WavesIT {
     }
 
     @Test
-    void aStreamsApplicationMovesBeforeItsInput() throws IOException {
+    void aStreamsApplicationMovesBeforeItsInputAndRollsBack() throws IOException {
         Fill.create(from, "sales", 2, Map.of());
         Fill.create(from, "totals", 2, Map.of());
         Map<String, Long> sums = new HashMap<>();
@@ -179,11 +179,7 @@ class WavesIT {
             StreamsApp.sell(tills, 50, sums);
             app.awaitTotals(sums);
         }
-        // Streams does not leave its group.
-        try (Admin admin = Fill.admin(from)) {
-            Fill.get(admin.removeMembersFromConsumerGroup("totals", new RemoveMembersFromConsumerGroupOptions())
-                    .all());
-        }
+        removeStreamsMembers(from);
         StreamsApp.sell(tills, 50, sums);
 
         assertThat(move.run("--finish", "--groups", "totals").failed()).containsExactly("APPLICATION_SPLIT");
@@ -195,6 +191,60 @@ class WavesIT {
         }
         assertThat(StreamsApp.totals(to)).hasSize(200).doesNotHaveDuplicates();
         assertThat(groups(status(), "cluster")).isEqualTo(Map.of("totals", "TARGET"));
+
+        removeStreamsMembers(to);
+        StreamsApp.sell(tills, 50, sums);
+        assertThat(move.run("--roll-back", "--groups", "totals").failed()).containsExactly("APPLICATION_SPLIT");
+        assertThat(move.run("--roll-back", "--topics", "totals.*").finished().json().get("movedGroups")).isEqualTo(List.of("totals"));
+        MoveRun.assertMoved(to, from, "totals");
+        try (StreamsApp app = StreamsApp.start(from, "waves-returned")) {
+            app.awaitTotals(sums);
+        }
+        assertThat(StreamsApp.totals(from)).hasSize(250).doesNotHaveDuplicates();
+        assertThat(groups(status(), "cluster")).isEqualTo(Map.of("totals", "SOURCE"));
+    }
+
+    /** Kafka Streams does not leave its group. */
+    private static void removeStreamsMembers(String kafka) {
+        try (Admin admin = Fill.admin(kafka)) {
+            Fill.get(admin.removeMembersFromConsumerGroup("totals", new RemoveMembersFromConsumerGroupOptions()).all());
+        }
+    }
+
+    @Test
+    void aGroupNeverLeavesTheOldClusterWhileItsTopicMovesAndReturns() throws IOException {
+        String topic = "waves-clicks";
+        Fill.create(from, topic, 2, Map.of("retention.ms", "86400000"));
+        Fill.batches(from, topic, 2, 3);
+        KafkaConsumer<byte[], byte[]> consumer = Reading.consumer(from, Map.of("group.id", "waves-legacy", "auto.offset.reset", "earliest"));
+        consumer.subscribe(List.of(topic));
+        started(new Worker(
+                "waves-legacy",
+                () -> {
+                    consumer.poll(POLL).forEach(record -> billed.add(VisibleRecord.of(record)));
+                    consumer.commitSync();
+                },
+                consumer::close));
+        begin(topic);
+
+        assertThat(move.run("--finish", "--two-way").finished().json().get("stayingGroups")).isEqualTo(List.of("waves-legacy"));
+        SteadyLoad load = started(new SteadyLoad(ClientProperties.of("bootstrap.servers", to), topic, 2, 100));
+        int before = billed.size();
+        follower.await(() -> assertThat(billed).hasSizeGreaterThan(before + 200));
+        follower.kill9();
+        follow();
+        status();
+        load.close();
+
+        move.run("--roll-back", "--topics", topic).finished();
+
+        MoveRun.assertMoved(to, from, topic);
+        assertThat(MoveRun.config(from, topic, "retention.ms")).isEqualTo("86400000");
+        Fill.batches(from, topic, 2, 1);
+        List<VisibleRecord> all = VisibleRecord.read(from, List.of(topic));
+        follower.await(() -> assertThat(billed).hasSize(all.size()));
+        VisibleRecord.assertSame(billed.stream().sorted(VisibleRecord.ORDER).toList(), all);
+        status();
     }
 
     private <T extends AutoCloseable> T started(T part) {
