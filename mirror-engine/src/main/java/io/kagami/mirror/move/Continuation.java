@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
@@ -153,12 +154,17 @@ record Continuation(MoveContext move) {
         }
         Map<String, SourceTopic> onTarget = configs(move.target(), fresh);
         Map<String, SourceTopic> onSource = configs(move.source(), fresh);
+        Map<String, ClusterMetadata.Topic> ids = move.target().existing(fresh).topics();
         ClusterMetadata metadata = move.source().existing(fresh);
         Map<String, List<Long>> starts = move.source().offsets(metadata, OffsetQuery.LOG_START);
         Map<String, List<Long>> ends = move.source().offsets(metadata, OffsetQuery.HIGH_WATERMARK);
         for (String name : fresh) {
             move.relay().forget(name);
             losses(onSource.get(name), starts.getOrDefault(name, List.of()), ends.getOrDefault(name, List.of())).forEach(move::lose);
+            // A directory of format 10 has no IDs.
+            stored.topics().compute(name, (same, topic) -> topic.written().targetId().equals(Uuid.ZERO_UUID) && ids.containsKey(name)
+                    ? topic.with(new Written(Uuid.ZERO_UUID, ids.get(name).topicId(), topic.written().ends()))
+                    : topic);
             SourceTopic own = onTarget.get(name);
             stored.resumed().compute(name, (same, before) -> new Resumption(
                     before.ends(), new Retention(own.limit(TopicConfig.RETENTION_MS_CONFIG), own.limit(TopicConfig.RETENTION_BYTES_CONFIG))));

@@ -54,6 +54,7 @@ final class Copy {
     }
 
     void prepare() {
+        move.throttle();
         move.plan().ifPresentOrElse(this::begin, this::readBeforeTheNode);
         lasting.addAll(new StartOver(move).complete());
         move.createAcls(List.of());

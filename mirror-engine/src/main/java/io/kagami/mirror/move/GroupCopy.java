@@ -20,22 +20,23 @@ import org.apache.kafka.common.protocol.ApiKeys;
 
 /** Gives the target the offsets and configs of one group that moves by itself. */
 record GroupCopy(MoveContext move, String name, boolean share) {
-    void set(GroupPlace place) {
+    /** @param found those that the target has now */
+    void set(Map<TopicPartition, Long> offsets, Map<TopicPartition, Long> found) {
         copyConfigs();
         Wire wire = move.target().wire();
         Groups groups = new Groups(wire);
-        (share ? groups.commit(name, true, withUnstarted(place)) : groups.commit(name, withMetadata(place.source())))
+        (share ? groups.commit(name, true, withUnstarted(offsets, found)) : groups.commit(name, withMetadata(offsets)))
                 .forEach((partition, result) -> wire.value(
                         result, "Cannot set the offset of group " + Printable.of(name) + " in " + partition));
     }
 
     /** Kafka would start a share group at the end of a partition for which it has no offset. */
-    private Map<TopicPartition, Long> withUnstarted(GroupPlace place) {
-        Map<TopicPartition, Long> offsets = new HashMap<>(place.source());
+    private Map<TopicPartition, Long> withUnstarted(Map<TopicPartition, Long> started, Map<TopicPartition, Long> found) {
+        Map<TopicPartition, Long> offsets = new HashMap<>(started);
         Set<String> topics =
                 offsets.keySet().stream().map(TopicPartition::topic).collect(Collectors.toSet());
         Offsets.leaders(move.target().existing(topics)).keySet().stream()
-                .filter(partition -> !place.target().containsKey(partition))
+                .filter(partition -> !found.containsKey(partition))
                 .forEach(partition -> offsets.putIfAbsent(partition, 0L));
         return offsets;
     }

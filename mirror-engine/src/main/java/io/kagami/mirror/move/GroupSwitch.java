@@ -59,6 +59,9 @@ final class GroupSwitch {
     /** The optional groups that nothing refuses. */
     private final Set<String> movable = new HashSet<>();
 
+    /** By group, the offsets that the last {@link #await} has found for the target. */
+    private final Map<String, Map<TopicPartition, Long>> given = new HashMap<>();
+
     private Set<String> moved = Set.of();
 
     /** By group, the topics that its application writes. */
@@ -216,7 +219,7 @@ final class GroupSwitch {
                         refusals.add(place.switched() ? Findings.stillOnSource(null, name) : tried(name));
                     }
                 }
-                case MOVABLE -> due.put(name, place);
+                case MOVABLE, NEVER_LEFT -> due.put(name, place);
             }
         }
         due.forEach((name, place) -> CopyStarts.unread(stored.starts(), name, place.source()).ifPresent(refusals::add));
@@ -226,6 +229,10 @@ final class GroupSwitch {
         if (!source.watch().knows(due.keySet())) {
             delays.add(Code.NO_PROGRESS.of(null, "the source's groups have not been read for long enough"));
         }
+        CommonOffsets common = new CommonOffsets(move);
+        due.forEach((name, place) -> common.limit(place.source()).ifPresentOrElse(
+                offsets -> given.put(name, offsets),
+                () -> delays.add(Code.NO_PROGRESS.of(null, "the copy to the source has not confirmed what the group " + Printable.of(name) + " has read"))));
         refusals.addAll(new TargetMarkers(move.source(), move.target())
                 .readerRefusals(
                         topicsOf(due.keySet().stream()
@@ -239,7 +246,7 @@ final class GroupSwitch {
         }
         Readiness readiness = new Readiness(ready, due, refusals, source.watch().running(due.keySet(), !force), delays);
         if (readiness.isReady()) {
-            due.keySet().forEach(this::store);
+            ready.forEach(this::store);
         }
         return readiness;
     }
@@ -301,11 +308,16 @@ final class GroupSwitch {
     boolean set(Readiness readiness) {
         moved = readiness.groups();
         readiness.due().forEach((name, place) -> {
-            boolean keeps = place.verdict() == GroupPlace.Verdict.ON_BOTH;
+            boolean keeps = place.verdict() == GroupPlace.Verdict.ON_BOTH || place.verdict() == GroupPlace.Verdict.NEVER_LEFT;
             move.changeGroup(name, group -> group.leaving(place.source(), keeps ? Map.of() : place.target()));
             if (!keeps && !place.source().isEmpty()) {
                 boolean share = source.watch().groups().get(name).share();
-                new GroupCopy(move, name, share).set(place);
+                new GroupCopy(move, name, share).set(given.get(name), place.target());
+                if (!given.get(name).equals(place.source())) {
+                    move.warn(List.of(Code.OFFSETS_DIFFER.of(
+                            null,
+                            "the group " + Printable.of(name) + " has read records that only the source has, so it continues where the two clusters part")));
+                }
             }
         });
         if (readiness.due().isEmpty()) {

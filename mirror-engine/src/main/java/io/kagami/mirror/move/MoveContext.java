@@ -270,8 +270,15 @@ final class MoveContext {
         if (!stored.isBack()) {
             stored.define(route(), selection, copiesAcls);
         }
-        stored.throttle(stored.bytesPerSecond(request));
         store();
+    }
+
+    /** Once for each command, so that a later one's rate lasts. */
+    void throttle() {
+        if (stored.bytesPerSecond(request) != stored.bytesPerSecond()) {
+            stored.throttle(stored.bytesPerSecond(request));
+            store();
+        }
     }
 
     /** Stores the plan's topics. Nothing is written to the target for a topic that is not stored. */

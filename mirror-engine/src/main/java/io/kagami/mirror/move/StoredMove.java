@@ -351,16 +351,14 @@ final class StoredMove {
     /** Within these topics. */
     GroupPlace place(String name, GroupReader.Listing onSource, GroupReader.Listing onTarget, Set<String> within) {
         Group group = groups.getOrDefault(name, Group.NEW);
-        // The target still has the offsets at which the group has left it.
-        Map<TopicPartition, Long> replaced = new HashMap<>(opposite.groups.getOrDefault(name, Group.NEW).left());
-        replaced.putAll(group.replaced());
         GroupReader.Group there = onTarget.get(name).within(within);
         return new GroupPlace(
                 onSource.get(name).within(within).offsets(),
                 there.offsets(),
                 !there.active().isEmpty(),
                 group.left(),
-                replaced,
+                group.replaced(),
+                opposite.groups.getOrDefault(name, Group.NEW).left(),
                 group.switched());
     }
 

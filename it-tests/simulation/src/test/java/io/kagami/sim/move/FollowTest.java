@@ -14,6 +14,7 @@ import io.kagami.protocol.move.Finding;
 import io.kagami.protocol.move.MoveStatus;
 import io.kagami.protocol.move.MoveStatus.Cluster;
 import io.kagami.protocol.move.MoveStatus.Stage;
+import io.kagami.protocol.move.MoveView.Event;
 import io.kagami.protocol.move.Outcome;
 import io.kagami.protocol.move.Selection;
 import io.kagami.sim.source.SourceLog;
@@ -195,6 +196,23 @@ class FollowTest {
                     .extracting(MoveStatus.Group::cluster)
                     .containsOnly(Cluster.BOTH);
             assertThat(outcome.status().next()).isEmpty();
+        });
+    }
+
+    @Test
+    void aTopicThatJoinsDoesNotBringBackTheFirstRate() {
+        simulate(world -> {
+            world.rate = 50_000L;
+            follow(world);
+            world.rate = 90_000L;
+            world.run();
+            world.rate = null;
+
+            world.create("later", 1);
+            world.simulated.sleep(15_000);
+
+            assertThat(world.follower.events).contains(Event.JOINED);
+            assertThat(world.run(STATUS).status().bytesPerSecond()).isEqualTo(90_000);
         });
     }
 

@@ -29,6 +29,8 @@ import java.util.stream.LongStream;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.resource.ResourceType;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code --roll-back} and {@code --two-way}. {@link MoveAudit} compares the clusters after each command, and each {@link Reader} what it gets. */
 class RollbackTest {
@@ -192,6 +194,20 @@ class RollbackTest {
     }
 
     @Test
+    void aGroupThatWasMovedButNeverWentKeepsItsProgress() {
+        simulate(world -> {
+            twoWay(world);
+            world.old.groups.commit(TOPIC, TOPIC, 0, 2, -1);
+            assertThat(errors(world.run(STATUS))).containsExactly("GROUP_ON_BOTH");
+
+            finished(world.rollBackGroup(TOPIC, List.of()));
+
+            assertThat(offset(world.old, TOPIC, TOPIC, 0)).isEqualTo(2);
+            status(world);
+        });
+    }
+
+    @Test
     void theCopyBackEndsOnlyWithoutReadersAndARollbackContinuesIt() {
         simulate(world -> {
             Reader reader = twoWay(world);
@@ -223,6 +239,29 @@ class RollbackTest {
             assertThat(world.run(STATUS).errors()).extracting(Finding::fix).containsExactly(Finding.Fix.END_COPY_BACK);
             assertThat(world.rollBack(TOPICS, FORCE).state()).isEqualTo(Outcome.State.FAILED);
             assertThat(errors(world.rollBack(TOPICS, START_OVER, YES))).containsExactly("TARGET_TOPIC_USED");
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aGroupThatHasReadAForgottenProducerContinuesWhereTheClustersPart(boolean copiesBack) {
+        simulate(world -> {
+            moved(world);
+            world.follow();
+            if (copiesBack) {
+                finished(world.run(FINISH, TWO_WAY));
+                useNewCluster(world);
+                world.simulated.sleep(15_000);
+            }
+            SourceLog original = world.old.log(TOPIC, 0);
+            long common = original.end;
+            world.old.produce(original);
+            world.old.groups.commit(GROUP, TOPIC, 0, original.end, -1);
+            useNewCluster(world);
+
+            assertThat(MoveWorld.warnings(finished(world.moveGroup(GROUP, List.of())))).contains("OFFSETS_DIFFER");
+
+            assertThat(offset(world.next, GROUP, TOPIC, 0)).isEqualTo(common);
         });
     }
 
