@@ -402,6 +402,14 @@ public final class LifecycleSwarm {
         if (world.cutAudit != null) {
             world.cutAudit.readBack();
         }
+        // A handover is refused until the upgrade has finished.
+        if (!world.isUpgraded()
+                && (relays.isPresent()
+                        || LifecycleWorld.TOPICS.stream().anyMatch(name -> world.role(name) == Role.PUSHED))) {
+            faults.kill(world.oldNode.node());
+            awaitEndOfFaults();
+            Health.awaitRecovery(world.simulated);
+        }
         if (world.isUpgraded()) {
             checkPrefixed();
         }
