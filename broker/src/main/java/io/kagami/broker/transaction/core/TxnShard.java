@@ -172,13 +172,12 @@ public final class TxnShard implements Shard<TxnOutcome> {
     @Override
     public TxnOutcome onRefused(TxnOutcome failed, Errors why, long nowMs) {
         notBeforeMs = nowMs + TRY_AGAIN_MS;
-        Errors error =
-                switch (why) {
-                    case NOT_LEADER_OR_FOLLOWER -> Errors.NOT_COORDINATOR;
-                    case UNKNOWN_TOPIC_OR_PARTITION, NOT_ENOUGH_REPLICAS, REQUEST_TIMED_OUT, KAFKA_STORAGE_ERROR ->
-                        Errors.COORDINATOR_NOT_AVAILABLE;
-                    default -> Errors.UNKNOWN_SERVER_ERROR;
-                };
+        Errors error = switch (why) {
+            case NOT_LEADER_OR_FOLLOWER -> Errors.NOT_COORDINATOR;
+            case UNKNOWN_TOPIC_OR_PARTITION, NOT_ENOUGH_REPLICAS, REQUEST_TIMED_OUT, KAFKA_STORAGE_ERROR ->
+                Errors.COORDINATOR_NOT_AVAILABLE;
+            default -> Errors.UNKNOWN_SERVER_ERROR;
+        };
         return new TxnOutcome(
                 List.of(),
                 failed.replies().stream()
@@ -236,27 +235,31 @@ public final class TxnShard implements Shard<TxnOutcome> {
 
     private static TxnOutcome letIn(long token, Txn txn, Init ask, long freshId, long nowMs) {
         boolean goesOn = ask.producerId() >= 0;
-        if (txn.exhausted() && (!goesOn || ask.epoch() == txn.epoch())) {
-            if (freshId < 0) {
-                return TxnOutcome.reply(token, TxnAnswer.NEEDS_ID);
+        boolean current = ask.producerId() == txn.producerId() && ask.epoch() == txn.epoch();
+        if (goesOn && !current && txn.epoch() != Txn.NO_EPOCH) {
+            if (!repeats(txn, ask)) {
+                return refuse(token, Errors.PRODUCER_FENCED);
             }
-            short last = goesOn ? txn.epoch() : Txn.NO_EPOCH;
-            return answerWith(token, txn.begun(freshId, (short) 0, last, ask.timeoutMs(), nowMs));
+            if (txn.epoch() <= Txn.EPOCH_END) {
+                return answerWith(
+                        token, txn.begun(txn.producerId(), txn.epoch(), txn.lastEpoch(), ask.timeoutMs(), nowMs));
+            }
         }
-        if (!goesOn) {
+        short last = goesOn ? txn.epoch() : Txn.NO_EPOCH;
+        if (!txn.exhausted()) {
             return answerWith(
-                    token,
-                    txn.begun(txn.producerId(), (short) (txn.epoch() + 1), Txn.NO_EPOCH, ask.timeoutMs(), nowMs));
+                    token, txn.begun(txn.producerId(), (short) (txn.epoch() + 1), last, ask.timeoutMs(), nowMs));
         }
-        if (txn.epoch() == Txn.NO_EPOCH || ask.epoch() == txn.epoch()) {
-            return answerWith(
-                    token, txn.begun(txn.producerId(), (short) (txn.epoch() + 1), txn.epoch(), ask.timeoutMs(), nowMs));
-        }
-        if (ask.epoch() == txn.lastEpoch() || ask.producerId() == txn.previousProducerId()) {
-            // it did not hear the answer to this very question: nobody else has been let in since
-            return answerWith(token, txn.begun(txn.producerId(), txn.epoch(), txn.lastEpoch(), ask.timeoutMs(), nowMs));
-        }
-        return refuse(token, Errors.PRODUCER_FENCED);
+        return freshId < 0
+                ? TxnOutcome.reply(token, TxnAnswer.NEEDS_ID)
+                : answerWith(token, txn.begun(freshId, (short) 0, last, ask.timeoutMs(), nowMs));
+    }
+
+    /** Whether the producer has missed only the last change of its own epoch or ID, so that nobody else has been let in since. */
+    private static boolean repeats(Txn txn, Init ask) {
+        return ask.producerId() == txn.producerId()
+                ? ask.epoch() == txn.lastEpoch()
+                : txn.epoch() == 0 && txn.lastEpoch() >= Txn.EPOCH_END;
     }
 
     private static TxnOutcome answerWith(long token, Txn txn) {

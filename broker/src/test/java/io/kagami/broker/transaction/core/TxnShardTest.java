@@ -254,11 +254,60 @@ class TxnShardTest {
         assertThat(init(6, Txn.EPOCH_END).error()).isEqualTo(Errors.PRODUCER_FENCED);
     }
 
+    /** The producer ID 8 has replaced 7. The last epoch of a producer is 32766, and a timeout raises that once more. */
+    @ParameterizedTest
+    @CsvSource({
+        // The epoch of 8 and the one before it, who asks, and what it gets. A fenced producer gets nothing.
+        "5,     4,     -1, -1,    8, 6",
+        "5,     4,     8,  5,     8, 6",
+        "5,     4,     8,  4,     8, 5",
+        "5,     4,     8,  3,      ,",
+        "5,     4,     8,  0,      ,",
+        "5,     4,     8,  6,      ,",
+        "5,     -1,    8,  4,      ,",
+        "5,     4,     6,  5,      ,",
+        "5,     4,     6,  4,      ,",
+        "0,     32766, 7,  32766, 8, 0",
+        "0,     32767, 7,  32766, 8, 0",
+        "0,     32766, 7,  32765,  ,",
+        "0,     -1,    7,  32766,  ,",
+        "1,     0,     7,  32766,  ,",
+        "32766, 32765, 7,  32766,  ,",
+        "32767, 32766, 7,  32766,  ,",
+        "32765, 32764, 8,  32765, 8, 32766",
+        "32766, 32765, 8,  32766, 9, 0",
+        "32766, 32765, 8,  32765, 8, 32766",
+        "32766, 32765, 8,  32764,  ,",
+        "32767, 32766, 8,  32766, 9, 0",
+        "32767, 32766, 8,  32765,  ,"
+    })
+    void onlyANewProducerOrTheLatestOneGetsAnEpoch(
+            short epoch, short lastEpoch, long askingId, short askingEpoch, Long givenId, Short givenEpoch) {
+        init(-1, -1);
+        shard.replay(TxnRecord.of(shard.get("id").begun(nextId++, epoch, lastEpoch, TIMEOUT_MS, nowMs)));
+        Txn before = shard.get("id");
+
+        TxnAnswer answer = init(askingId, askingEpoch);
+
+        if (givenId == null) {
+            assertThat(answer).isEqualTo(TxnAnswer.refused(Errors.PRODUCER_FENCED));
+            assertThat(shard.get("id")).isEqualTo(before);
+        } else {
+            assertThat(answer).isEqualTo(TxnAnswer.goOn(givenId, givenEpoch));
+            if (askingId >= 0) {
+                assertThat(init(askingId, askingEpoch))
+                        .as("its answer got lost")
+                        .isEqualTo(answer);
+            }
+        }
+    }
+
     @Test
     void aNewProducerAfterTheLastEpochGetsAnotherId() {
         useUpEpochs();
         assertThat(init(-1, -1)).isEqualTo(TxnAnswer.goOn(8, (short) 0));
         assertThat(shard.get("id").lastEpoch()).isEqualTo(Txn.NO_EPOCH);
+        assertThat(init(7, Txn.EPOCH_END).error()).isEqualTo(Errors.PRODUCER_FENCED);
     }
 
     @Test
