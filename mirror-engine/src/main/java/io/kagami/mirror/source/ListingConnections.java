@@ -52,7 +52,7 @@ final class ListingConnections {
         List<Integer> brokers =
                 new ArrayList<>(source.nodes().stream().map(Node::id).sorted().toList());
         if (brokers.isEmpty()) {
-            return failedFuture(new ConnectionClosed("no source broker is known", null));
+            return failedFuture(new ConnectionClosed("no " + source.side() + " broker is known", null));
         }
         Collections.rotate(brokers, rotation);
         return send(brokers, call);
@@ -60,12 +60,13 @@ final class ListingConnections {
 
     /** Uses one of the brokers. */
     <R> CompletableFuture<R> send(List<Integer> brokers, Call<R> call) {
-        return acquire(brokers).thenCompose(connection -> mirror.flow()
-                .on(call.sendTo(connection::send))
-                .whenComplete((result, failure) -> {
-                    rotation += failure == null ? 0 : 1;
-                    release(connection);
-                }));
+        return acquire(brokers)
+                .thenCompose(connection -> mirror.flow()
+                        .on(call.sendTo(connection::send))
+                        .whenComplete((result, failure) -> {
+                            rotation += failure == null ? 0 : 1;
+                            release(connection);
+                        }));
     }
 
     private CompletableFuture<Connection> acquire(List<Integer> brokers) {

@@ -12,6 +12,7 @@ import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Pending;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.protocol.Causes;
 import io.kagami.protocol.client.AnswerLost;
 import io.kagami.protocol.client.ClusterClient;
 import io.kagami.protocol.client.ClusterMetadata;
@@ -58,9 +59,14 @@ import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A mirror's source: its pinned cluster id, its partition leaders, and whether it is reachable. Used on the mirror's loop only, where its futures complete too. */
+/**
+ * A mirror's source, or with {@link #asTarget} the target of its pushes: its pinned cluster id, its partition leaders, and whether it is reachable.
+ * Used on the mirror's loop only, where its futures complete too.
+ */
 public final class SourceCluster {
     private static final Logger LOG = LoggerFactory.getLogger(SourceCluster.class);
+    private static final String SOURCE = "source";
+    private static final String TARGET = "target";
     private static final long REGRESSION_MS = 30_000;
     private static final long SHARED_METADATA_INTERVAL_MS = 100;
     /** The last Fetch version in which a leader cannot redirect a consumer to a follower (KIP-392). */
@@ -73,38 +79,58 @@ public final class SourceCluster {
     /** Null unless this instance is the separate target of that one. */
     private final SourceCluster owner;
 
-    private SourceShares shares;
-    private ClusterClient client;
+    /** What messages call the cluster. */
+    private final String side;
 
-    /** Null for a mirror that is only planned. */
-    private UndoClients undoClients;
+    /** The same cluster under its other name. */
+    private final SourceCluster otherSide;
 
-    private final Consumer<String> onWrongCluster;
-    private final Map<String, Topic> topics = new HashMap<>();
-    private Set<String> mirrorMakerAliases = Set.of();
-
-    private final SourceFaults faults = new SourceFaults();
-
+    private final Shared shared;
     private final AdminDriver driver;
-    private final ProbeQueue probes;
     private final ListingConnections listings;
-    private final OffsetLookup offsets;
-    private final SourceMirrors mirrors;
-    private final SourceIdentity identity;
-    private final Batcher<Pending<Collection<String>, ClusterMetadata>> lookups;
 
-    private boolean reliableEpochs = true;
-    private boolean redirects;
-    private boolean groupConfigs;
-    private List<String> listedChangelogs;
-    private String pinned;
-    private String wrongClusterId;
-    private long unreachableSinceMs = -1;
-    private Throwable unreachableWhy;
-    /** Whether the source's address leads to the destination cluster. */
-    private boolean itself;
+    /** What both sides have in common. */
+    private static final class Shared {
+        private final Map<String, Topic> topics = new HashMap<>();
+        private final Map<String, Map<Integer, EpochRegression>> epochRegression = new HashMap<>();
+        private final SourceFaults faults = new SourceFaults();
+        private final Consumer<String> onWrongCluster;
+        private final ProbeQueue probes;
+        private final OffsetLookup offsets;
+        private final SourceMirrors mirrors;
+        private final SourceIdentity identity;
+        private final Batcher<Pending<Collection<String>, ClusterMetadata>> lookups;
 
-    private long respondedAtMs = -1;
+        private SourceShares shares;
+        private ClusterClient client;
+
+        /** Null for a mirror that is only planned. */
+        private UndoClients undoClients;
+
+        private Set<String> mirrorMakerAliases = Set.of();
+        private boolean reliableEpochs = true;
+        private boolean redirects;
+        private boolean groupConfigs;
+        private List<String> listedChangelogs;
+        private String pinned;
+        private String wrongClusterId;
+        private long unreachableSinceMs = -1;
+        private Throwable unreachableWhy;
+        /** Whether the source's address leads to the destination cluster. */
+        private boolean itself;
+
+        private long respondedAtMs = -1;
+
+        Shared(MirrorContext mirror, SourceCluster source, Consumer<String> onWrongCluster) {
+            this.onWrongCluster = onWrongCluster;
+            this.probes = new ProbeQueue(mirror, source);
+            this.offsets = new OffsetLookup(mirror, source);
+            this.mirrors = new SourceMirrors(mirror, source);
+            this.identity = new SourceIdentity(mirror, source);
+            this.lookups = Batcher.paced(
+                    mirror.executor(), () -> mirror.options().pauseMs(SHARED_METADATA_INTERVAL_MS), source::lookUp);
+        }
+    }
 
     /** A partition's leader and leader epoch; each is -1 if unknown. */
     public record Leader(int node, int epoch) {
@@ -116,8 +142,6 @@ public final class SourceCluster {
 
     /** A leader epoch below the known one, and since when metadata has reported only lower ones. */
     private record EpochRegression(Leader reported, long sinceMs) {}
-
-    private final Map<String, Map<Integer, EpochRegression>> epochRegression = new HashMap<>();
 
     /** @param onWrongCluster runs once, with the id, when the source turns out to be another cluster than the pinned one */
     public SourceCluster(MirrorContext mirror, ClusterClient client, String pinned, Consumer<String> onWrongCluster) {
@@ -132,20 +156,27 @@ public final class SourceCluster {
             SourceCluster owner) {
         this.mirror = mirror;
         this.owner = owner;
-        this.client = unlessFrozen(() -> client);
+        this.side = SOURCE;
         this.target = isFrozen()
                 ? Optional.of(new SourceCluster(mirror, client, pinned, other -> {}, this))
                 : Optional.empty();
-        this.pinned = pinned != null ? pinned : mirror.config().expectedClusterId();
         this.driver = new AdminDriver(new LoopBrokers(), mirror.executor()::post);
-        this.probes = new ProbeQueue(mirror, this);
         this.listings = new ListingConnections(mirror, this);
-        this.offsets = new OffsetLookup(mirror, this);
-        this.mirrors = new SourceMirrors(mirror, this);
-        this.identity = new SourceIdentity(mirror, this);
-        this.lookups = Batcher.paced(
-                mirror.executor(), () -> mirror.options().pauseMs(SHARED_METADATA_INTERVAL_MS), this::lookUp);
-        this.onWrongCluster = onWrongCluster;
+        this.shared = new Shared(mirror, this, onWrongCluster);
+        shared.client = unlessFrozen(() -> client);
+        shared.pinned = pinned != null ? pinned : mirror.config().expectedClusterId();
+        this.otherSide = new SourceCluster(this);
+    }
+
+    private SourceCluster(SourceCluster source) {
+        this.mirror = source.mirror;
+        this.owner = source.owner;
+        this.side = TARGET;
+        this.target = source.target;
+        this.driver = new AdminDriver(new LoopBrokers(), mirror.executor()::post);
+        this.listings = new ListingConnections(mirror, this);
+        this.shared = source.shared;
+        this.otherSide = source;
     }
 
     private boolean isFrozen() {
@@ -158,7 +189,26 @@ public final class SourceCluster {
 
     /** The same cluster as the target of a push. On a frozen cluster only the result can connect, so no other feature reaches the source. */
     public SourceCluster asTarget() {
-        return target.orElse(this);
+        return target.orElse(this).as(TARGET);
+    }
+
+    /** The reverse of {@link #asTarget}, except that the result can still connect on a frozen cluster. */
+    public SourceCluster asSource() {
+        return as(SOURCE);
+    }
+
+    /** An undo pushes to the topic's source. */
+    SourceCluster forTopic(String topic) {
+        return mirror.isStoppedByUndo(topic) ? asSource() : this;
+    }
+
+    private SourceCluster as(String wanted) {
+        return side.equals(wanted) ? this : otherSide;
+    }
+
+    /** "source" or "target". Every message of a class that a push uses too must name the cluster by this. */
+    public String side() {
+        return side;
     }
 
     /**
@@ -168,39 +218,43 @@ public final class SourceCluster {
      */
     public void reconnect(Supplier<ClusterClient> fresh, String expected) {
         target.ifPresent(separate -> separate.reconnect(fresh, expected));
-        ClusterClient old = client;
-        client = unlessFrozen(fresh);
-        faults.forgetBrokers();
-        wrongClusterId = null;
+        ClusterClient old = shared.client;
+        shared.client = unlessFrozen(fresh);
+        shared.faults.forgetBrokers();
+        shared.wrongClusterId = null;
         if (expected != null) {
-            pinned = expected;
+            shared.pinned = expected;
         }
         old.close();
         closeUndoClients();
     }
 
     /** Requests the named topics, or all for null. It succeeds only after the cluster id is pinned and verified. */
-    @SuppressWarnings("ReferenceEquality") // a changed config replaces the client
     public CompletableFuture<ClusterMetadata> metadata(Collection<String> names) {
-        ClusterClient used = client;
+        return onThisSide(requestMetadata(names));
+    }
+
+    @SuppressWarnings("ReferenceEquality") // a changed config replaces the client
+    private CompletableFuture<ClusterMetadata> requestMetadata(Collection<String> names) {
+        ClusterClient used = shared.client;
         return Stages.branch(
                 mirror.flow().on(used.metadata(names)), metadata -> accept(metadata, names == null), failure -> {
-                    if (used != client) {
-                        return metadata(names);
+                    if (used != shared.client) {
+                        return requestMetadata(names);
                     }
-                    if (pinned == null && failure instanceof ClusterUnreachable all && all.reachesOwnCluster()) {
+                    if (shared.pinned == null && failure instanceof ClusterUnreachable all && all.reachesOwnCluster()) {
                         throw refuseItself();
                     }
                     if (!(failure instanceof UnusableListing)) {
                         unreachable(failure);
                     }
-                    return failedFuture(ofSource(failure));
+                    return failedFuture(failure);
                 });
     }
 
     /** As {@link #metadata} for named topics, in a request that other callers share. The response can therefore have more topics. */
     public CompletableFuture<ClusterMetadata> sharedMetadata(Collection<String> names) {
-        return Pending.enqueue(names, lookups::add);
+        return onThisSide(Pending.enqueue(names, shared.lookups::add));
     }
 
     /** As {@link #sharedMetadata}, for a caller that continues with the last metadata after a failure. */
@@ -211,12 +265,13 @@ public final class SourceCluster {
     private void lookUp(List<Pending<Collection<String>, ClusterMetadata>> batch) {
         Set<String> names = new TreeSet<>();
         Pending.requests(batch).forEach(names::addAll);
-        Pending.serve(batch, metadata(names), (metadata, requested) -> metadata);
+        Pending.serve(batch, requestMetadata(names), (metadata, requested) -> metadata);
     }
 
     /** An operator who gets the failure from a command would otherwise take it for the destination's. */
-    private static Throwable ofSource(Throwable failure) {
-        return failure instanceof ClusterUnreachable all ? all.ofSource() : failure;
+    private <T> CompletableFuture<T> onThisSide(CompletableFuture<T> request) {
+        return request.exceptionallyCompose(
+                failure -> failedFuture(Causes.of(failure) instanceof ClusterUnreachable all ? all.on(side) : failure));
     }
 
     /**
@@ -262,21 +317,21 @@ public final class SourceCluster {
 
     /** A change of the connection settings replaces it, so it must not be kept. */
     public ClusterClient client() {
-        return client;
+        return shared.client;
     }
 
     /** @param connect takes an undo's sealed credentials */
     public void connectUndosWith(Function<Map<String, String>, ClusterClient> connect) {
-        undoClients = new UndoClients(mirror, connect);
+        shared.undoClients = new UndoClients(mirror, connect);
         target.ifPresent(separate -> separate.connectUndosWith(connect));
     }
 
     /** As {@link #client()}, but with an undo's credentials if there are any. It reaches the brokers that the mirror's own client has verified. */
     ClusterClient client(Map<String, String> credentials) {
         if (credentials.isEmpty()) {
-            return client;
+            return shared.client;
         }
-        ClusterClient other = undoClients.of(credentials);
+        ClusterClient other = shared.undoClients.of(credentials);
         other.learn(nodes());
         return other;
     }
@@ -286,24 +341,26 @@ public final class SourceCluster {
     }
 
     private void closeUndoClients() {
-        if (undoClients != null) {
-            undoClients.closeAll();
+        if (shared.undoClients != null) {
+            shared.undoClients.closeAll();
         }
     }
 
     public SourceFaults faults() {
-        return faults;
+        return shared.faults;
     }
 
     /** Records whether a connection to the broker could be made. */
     @SuppressWarnings("ReferenceEquality") // a changed config replaces the client
     private <T> CompletableFuture<T> onBroker(int node, CompletionStage<T> stage) {
-        ClusterClient used = client;
+        ClusterClient used = shared.client;
         return mirror.flow().on(stage).whenComplete((value, failure) -> {
             if (failure == null) {
-                faults.connected(node);
-            } else if (used == client && failure instanceof ConnectionClosed && !(failure instanceof AnswerLost)) {
-                faults.connectFailed(
+                shared.faults.connected(node);
+            } else if (used == shared.client
+                    && failure instanceof ConnectionClosed
+                    && !(failure instanceof AnswerLost)) {
+                shared.faults.connectFailed(
                         node, Texts.reason(failure), mirror.executor().elapsedMs());
             }
         });
@@ -316,23 +373,23 @@ public final class SourceCluster {
             throw refuseItself();
         }
         reachable();
-        if (id != null && pinned == null) {
+        if (id != null && shared.pinned == null) {
             // The id must be durable before the response is used.
             return mirror.flow()
                     .on(mirror.cluster().pinSource(mirror.name(), id))
                     .thenCompose(done -> {
-                        pinned = id;
+                        shared.pinned = id;
                         LOG.atInfo()
                                 .addKeyValue("mirror", mirror.name())
                                 .addKeyValue("sourceClusterId", id)
-                                .log("Pinned the source cluster");
+                                .log("Pinned the mirror's cluster");
                         return accept(metadata, listing);
                     });
         }
         if (!trusted(id)) {
             throw new IllegalStateException(wrongCluster().text());
         }
-        reliableEpochs = metadata.reliableEpochs();
+        shared.reliableEpochs = metadata.reliableEpochs();
         metadata.topics().values().forEach(this::learn);
         if (owner != null && !owner.isFrozen()) {
             // After a handover, the mirror must know the topic that the push has created.
@@ -346,24 +403,24 @@ public final class SourceCluster {
 
     /** The changelog topics in the last listing of all topics; empty if there has been no listing. */
     public Optional<List<String>> listedChangelogs() {
-        return Optional.ofNullable(listedChangelogs);
+        return Optional.ofNullable(shared.listedChangelogs);
     }
 
     /** The aliases of other clusters in the last listing of all topics. Only a mirror with a prefix needs them. */
     Set<String> mirrorMakerAliases() {
-        return mirrorMakerAliases;
+        return shared.mirrorMakerAliases;
     }
 
     private void onListing(ClusterMetadata all) {
         if (!prefix().isEmpty()) {
-            mirrorMakerAliases = MirrorMakerCopies.aliasesIn(
+            shared.mirrorMakerAliases = MirrorMakerCopies.aliasesIn(
                     all.topics().keySet().stream().map(prefix()::strip).toList());
         }
-        listedChangelogs = all.topics().keySet().stream()
+        shared.listedChangelogs = all.topics().keySet().stream()
                 .filter(StreamsTopics::isChangelog)
                 .toList();
 
-        topics.keySet().stream()
+        shared.topics.keySet().stream()
                 .filter(name -> !all.topics().containsKey(name))
                 .toList()
                 .forEach(this::forget);
@@ -372,18 +429,18 @@ public final class SourceCluster {
     /** Drops the source's metadata of a topic, unless the destination has one with that name. */
     public void forget(String topic) {
         if (mirror.cluster().topic(topic).isEmpty()) {
-            topics.remove(topic);
-            epochRegression.remove(topic);
+            shared.topics.remove(topic);
+            shared.epochRegression.remove(topic);
         }
     }
 
     private void learn(ClusterMetadata.Topic topic) {
-        faults.onResponse(AclOperation.DESCRIBE, topic.name(), topic.errorCode());
+        shared.faults.onResponse(AclOperation.DESCRIBE, topic.name(), topic.errorCode());
         if (topic.errorCode() != 0) {
-            topics.computeIfPresent(topic.name(), (name, last) -> new Topic(last.id(), last.leaders(), 0));
+            shared.topics.computeIfPresent(topic.name(), (name, last) -> new Topic(last.id(), last.leaders(), 0));
             return;
         }
-        Topic before = topics.get(topic.name());
+        Topic before = shared.topics.get(topic.name());
         boolean same = before != null && before.id().equals(topic.topicId());
         Map<Integer, Leader> leaders = new HashMap<>();
         for (PartitionInfo info : topic.partitions()) {
@@ -393,7 +450,7 @@ public final class SourceCluster {
             boolean lags = known != null && reported.epoch() >= 0 && reported.epoch() < known.epoch();
             leaders.put(info.partition(), lags ? known : reported);
             Map<Integer, EpochRegression> lower =
-                    epochRegression.computeIfAbsent(topic.name(), name -> new HashMap<>());
+                    shared.epochRegression.computeIfAbsent(topic.name(), name -> new HashMap<>());
             if (lags) {
                 lower.merge(
                         info.partition(),
@@ -403,62 +460,62 @@ public final class SourceCluster {
                 lower.remove(info.partition());
             }
         }
-        topics.put(topic.name(), new Topic(topic.topicId(), leaders, topic.replicas()));
+        shared.topics.put(topic.name(), new Topic(topic.topicId(), leaders, topic.replicas()));
     }
 
     /** Checks a reported cluster id against the pinned one. Null passes. */
     public boolean trusted(String clusterId) {
-        if (wrongClusterId != null) {
+        if (shared.wrongClusterId != null) {
             return false;
         }
-        if (clusterId == null || pinned == null || clusterId.equals(pinned)) {
+        if (clusterId == null || shared.pinned == null || clusterId.equals(shared.pinned)) {
             return true;
         }
-        wrongClusterId = clusterId;
+        shared.wrongClusterId = clusterId;
         LOG.atError()
                 .addKeyValue("mirror", mirror.name())
-                .addKeyValue("pinned", pinned)
+                .addKeyValue("pinned", shared.pinned)
                 .addKeyValue("found", clusterId)
-                .log("The source cluster ID does not match the pinned ID; mirroring is halted");
-        onWrongCluster.accept(clusterId);
+                .log("The cluster ID does not match the pinned ID; the mirror is halted");
+        shared.onWrongCluster.accept(clusterId);
         return false;
     }
 
     /** Repeats the cluster id check after it has failed. */
     public CompletableFuture<Void> recheckClusterId() {
-        asTarget().wrongClusterId = null;
-        wrongClusterId = null;
+        asTarget().shared.wrongClusterId = null;
+        shared.wrongClusterId = null;
         return metadata(List.of()).thenApply(metadata -> null);
     }
 
     public boolean isWrongCluster() {
-        return wrongClusterId != null;
+        return shared.wrongClusterId != null;
     }
 
     public Notice wrongCluster() {
-        return StatusCode.WRONG_CLUSTER.of("clusterId", wrongClusterId, "pinnedId", pinned);
+        return StatusCode.WRONG_CLUSTER.of("clusterId", shared.wrongClusterId, "pinnedId", shared.pinned);
     }
 
     /** Another node has pinned the source. */
     public void onPinned(String clusterId) {
         target.ifPresent(separate -> separate.onPinned(clusterId));
-        if (pinned == null) {
-            pinned = clusterId;
+        if (shared.pinned == null) {
+            shared.pinned = clusterId;
         }
     }
 
     public String pinned() {
-        return pinned;
+        return shared.pinned;
     }
 
     public Leader leader(String topic, int partition) {
-        Topic known = topics.get(topic);
+        Topic known = shared.topics.get(topic);
         return known == null ? Leader.NONE : known.leaders().getOrDefault(partition, Leader.NONE);
     }
 
     /** The leader epoch to send in requests and to bound batches by: the known one, or -1 if this source's metadata can be stale. */
     public int fencingEpoch(int knownEpoch) {
-        return reliableEpochs ? knownEpoch : -1;
+        return shared.reliableEpochs ? knownEpoch : -1;
     }
 
     public int fencingEpoch(String topic, int partition) {
@@ -471,25 +528,26 @@ public final class SourceCluster {
 
     /** A leader named a preferred read replica instead of returning records. Only a leader knows the current end offset, so it is not followed. */
     public void onRedirect() {
-        redirects = true;
+        shared.redirects = true;
     }
 
     public boolean redirects() {
-        return redirects;
+        return shared.redirects;
     }
 
     /** Group configs came with version 1 of ConsumerGroupHeartbeat, in Kafka 4.0. */
     void onGroupCoordinator(Connection connection) {
-        groupConfigs = connection.version(ApiKeys.CONSUMER_GROUP_HEARTBEAT.id).orElse(0) >= 1;
+        shared.groupConfigs =
+                connection.version(ApiKeys.CONSUMER_GROUP_HEARTBEAT.id).orElse(0) >= 1;
     }
 
     /** False until offsets have been read. A broker without group configs logs an error for each request for them. */
     public boolean hasGroupConfigs() {
-        return groupConfigs;
+        return shared.groupConfigs;
     }
 
     public int fetchVersionMax() {
-        return redirects ? LEADER_ONLY_FETCH : Short.MAX_VALUE;
+        return shared.redirects ? LEADER_ONLY_FETCH : Short.MAX_VALUE;
     }
 
     /** A topic without an id can be fetched only by name. */
@@ -500,14 +558,14 @@ public final class SourceCluster {
     }
 
     public OffsetLookup offsets() {
-        return offsets;
+        return shared.offsets;
     }
 
     public SourceShares shares() {
-        if (shares == null) {
-            shares = new SourceShares(mirror, new TargetClient(mirror.flow(), this));
+        if (shared.shares == null) {
+            shared.shares = new SourceShares(mirror, new TargetClient(mirror.flow(), asSource()));
         }
-        return shares;
+        return shared.shares;
     }
 
     public TopicPrefix prefix() {
@@ -515,44 +573,44 @@ public final class SourceCluster {
     }
 
     public SourceIdentity identity() {
-        return identity;
+        return shared.identity;
     }
 
     public SourceMirrors mirrors() {
-        return mirrors;
+        return shared.mirrors;
     }
 
     public ProbeQueue probes() {
-        return probes;
+        return shared.probes;
     }
 
     /** Frees a slot in the broker's fetch session cache. If that fails, the broker evicts the session when it needs the slot. */
     public void closeFetchSession(int node, int sessionId) {
         // Not continued on the loop, which may have ended by then.
-        client.send(node, FetchRequests.closing(sessionId)).thenAccept(Reply::close);
+        shared.client.send(node, FetchRequests.closing(sessionId)).thenAccept(Reply::close);
     }
 
     /** The partition count in the last metadata; 0 if the topic is unknown. */
     public int partitions(String topic) {
-        return knows(topic) ? topics.get(topic).leaders().size() : 0;
+        return knows(topic) ? shared.topics.get(topic).leaders().size() : 0;
     }
 
     /** The replication factor in the last metadata; 0 if that has not shown the topic. */
     public int replicas(String topic) {
-        return knows(topic) ? topics.get(topic).replicas() : 0;
+        return knows(topic) ? shared.topics.get(topic).replicas() : 0;
     }
 
     /** Time since the last response of any broker, or {@link Long#MAX_VALUE} before the first. */
     public long silentMs() {
-        return respondedAtMs < 0 ? Long.MAX_VALUE : mirror.executor().elapsedMs() - respondedAtMs;
+        return shared.respondedAtMs < 0 ? Long.MAX_VALUE : mirror.executor().elapsedMs() - shared.respondedAtMs;
     }
 
     Set<String> knownTopics() {
-        return topics.keySet();
+        return shared.topics.keySet();
     }
 
     public boolean knows(String topic) {
-        return topics.containsKey(topic);
+        return shared.topics.containsKey(topic);
     }
 
     /** False if the topic id shows that the topic was recreated. */
@@ -564,14 +622,14 @@ public final class SourceCluster {
     }
 
     public Uuid topicId(String topic) {
-        Topic known = topics.get(topic);
+        Topic known = shared.topics.get(topic);
         return known == null ? Uuid.ZERO_UUID : known.id();
     }
 
     /** Adds the addresses of new leaders from a fetch response (KIP-951). */
     public void learn(Collection<NodeEndpoint> endpoints) {
         if (!endpoints.isEmpty()) {
-            client.learn(endpoints.stream()
+            shared.client.learn(endpoints.stream()
                     .map(each -> new Node(each.nodeId(), each.host(), each.port()))
                     .toList());
         }
@@ -582,25 +640,26 @@ public final class SourceCluster {
      * leader does not serve.
      */
     public Optional<Notice> epochRegression(String topic, int partition) {
-        EpochRegression lower = epochRegression.getOrDefault(topic, Map.of()).get(partition);
+        EpochRegression lower =
+                shared.epochRegression.getOrDefault(topic, Map.of()).get(partition);
         if (lower == null || mirror.executor().elapsedMs() - lower.sinceMs() < REGRESSION_MS) {
             return Optional.empty();
         }
         int before = leader(topic, partition).epoch();
-        topics.get(topic).leaders().put(partition, lower.reported());
-        epochRegression.get(topic).remove(partition);
+        shared.topics.get(topic).leaders().put(partition, lower.reported());
+        shared.epochRegression.get(topic).remove(partition);
         return Optional.of(StatusCode.EPOCH_DECREASED.of(
                 "previous", before, "epoch", lower.reported().epoch()));
     }
 
     /** Applies the current leader from a fetch response. Returns false if it is not newer or cannot be used. */
     public boolean hint(String topic, int partition, int node, int epoch) {
-        Topic known = topics.get(topic);
+        Topic known = shared.topics.get(topic);
         Leader now = leader(topic, partition);
         if (known == null || node < 0 || epoch <= now.epoch()) {
             return false;
         }
-        if (!client.knows(node)) {
+        if (!shared.client.knows(node)) {
             return false; // its address requires a metadata request
         }
         known.leaders().put(partition, new Leader(node, epoch));
@@ -636,7 +695,8 @@ public final class SourceCluster {
 
         @Override
         public Endpoint anyBroker() {
-            return (request, versionMax) -> onAnyBroker(Endpoint.anyOf(client).send(request, versionMax));
+            return (request, versionMax) ->
+                    onAnyBroker(Endpoint.anyOf(shared.client).send(request, versionMax));
         }
 
         @Override
@@ -650,69 +710,69 @@ public final class SourceCluster {
     }
 
     CompletableFuture<Node> coordinator(byte keyType, String key) {
-        return mirror.flow().on(client.coordinator(keyType, key));
+        return mirror.flow().on(shared.client.coordinator(keyType, key));
     }
 
     <R> CompletableFuture<R> send(int node, Call<R> call) {
-        return onBroker(node, call.sendTo(Endpoint.of(client, node)));
+        return onBroker(node, call.sendTo(Endpoint.of(shared.client, node)));
     }
 
     CompletableFuture<Reply> send(int node, ApiMessage request, int versionMax) {
-        return onBroker(node, client.send(node, request, versionMax));
+        return onBroker(node, shared.client.send(node, request, versionMax));
     }
 
     <R> CompletableFuture<R> sendToAny(Call<R> call) {
-        return onAnyBroker(call.sendTo(Endpoint.anyOf(client)));
+        return onAnyBroker(call.sendTo(Endpoint.anyOf(shared.client)));
     }
 
     CompletableFuture<Reply> sendToAny(ApiMessage request) {
-        return onAnyBroker(client.sendToAny(request));
+        return onAnyBroker(shared.client.sendToAny(request));
     }
 
     private <T> CompletableFuture<T> onAnyBroker(CompletionStage<T> stage) {
-        return mirror.flow().on(stage).exceptionallyCompose(failure -> failedFuture(ofSource(failure)));
+        return onThisSide(mirror.flow().on(stage));
     }
 
     public CompletableFuture<Connection> connect(int node) {
-        return onBroker(node, client.connect(node));
+        return onBroker(node, shared.client.connect(node));
     }
 
     /** Brokers that the last metadata named. */
     Collection<Node> nodes() {
-        ClusterMetadata last = client.lastMetadata();
+        ClusterMetadata last = shared.client.lastMetadata();
         return last == null || isWrongCluster()
                 ? List.of()
                 : List.copyOf(last.nodes().values());
     }
 
     public void reachable() {
-        itself = false;
-        respondedAtMs = mirror.executor().elapsedMs();
-        if (unreachableSinceMs >= 0) {
-            LOG.atInfo().addKeyValue("mirror", mirror.name()).log("The connection to the source is restored");
-            faults.forgetBrokers();
+        shared.itself = false;
+        shared.respondedAtMs = mirror.executor().elapsedMs();
+        if (shared.unreachableSinceMs >= 0) {
+            LOG.atInfo().addKeyValue("mirror", mirror.name()).log("The connection to the mirror's cluster is restored");
+            shared.faults.forgetBrokers();
         }
-        unreachableSinceMs = -1;
-        unreachableWhy = null;
+        shared.unreachableSinceMs = -1;
+        shared.unreachableWhy = null;
     }
 
     void unreachable(Throwable why) {
-        itself = false;
-        if (unreachableSinceMs < 0 && !isFrozen()) {
-            unreachableSinceMs = mirror.executor().nowMs();
+        shared.itself = false;
+        if (shared.unreachableSinceMs < 0 && !isFrozen()) {
+            shared.unreachableSinceMs = mirror.executor().nowMs();
             LOG.atWarn()
                     .addKeyValue("mirror", mirror.name())
                     .addKeyValue("reason", Texts.reason(why))
-                    .log("No connection to the source; retrying");
+                    .log("No connection to the mirror's cluster; retrying");
         }
-        unreachableWhy = why;
+        shared.unreachableWhy = why;
     }
 
     private Refused refuseItself() {
-        if (!itself) {
+        if (!shared.itself) {
             LOG.atError().addKeyValue("mirror", mirror.name()).log(itself().text());
         }
-        itself = true;
+        shared.itself = true;
         return new Refused(Errors.INVALID_REQUEST.code(), itself().text());
     }
 
@@ -721,7 +781,7 @@ public final class SourceCluster {
     }
 
     public boolean isReachable() {
-        return unreachableSinceMs < 0 && !itself && !isFrozen();
+        return shared.unreachableSinceMs < 0 && !shared.itself && !isFrozen();
     }
 
     /** The state of the connection. */
@@ -729,41 +789,41 @@ public final class SourceCluster {
         if (isFrozen()) {
             return mirror.frozen().orElseThrow();
         }
-        if (wrongClusterId != null) {
+        if (shared.wrongClusterId != null) {
             return wrongCluster();
         }
-        if (itself) {
+        if (shared.itself) {
             return itself();
         }
-        if (unreachableSinceMs >= 0) {
-            Instant since = Instant.ofEpochSecond(unreachableSinceMs / 1000);
-            return unreachableWhy instanceof ClusterUnreachable all
+        if (shared.unreachableSinceMs >= 0) {
+            Instant since = Instant.ofEpochSecond(shared.unreachableSinceMs / 1000);
+            return shared.unreachableWhy instanceof ClusterUnreachable all
                     ? StatusCode.SOURCE_UNREACHABLE
                             .of("since", since, "reason", all.faults())
                             .with("advice", all.remedy())
                             .with("reaches", all.reachesOwnCluster() ? "destination" : null)
-                    : StatusCode.SOURCE_UNREACHABLE.of("since", since, "reason", Texts.reason(unreachableWhy));
+                    : StatusCode.SOURCE_UNREACHABLE.of("since", since, "reason", Texts.reason(shared.unreachableWhy));
         }
-        return (respondedAtMs < 0 ? StatusCode.CONNECTING : StatusCode.CONNECTED).of();
+        return (shared.respondedAtMs < 0 ? StatusCode.CONNECTING : StatusCode.CONNECTED).of();
     }
 
     /** What limits mirroring although the source is connected. */
     public List<Notice> notes() {
         List<Notice> notes = new ArrayList<>();
-        if (redirects) {
+        if (shared.redirects) {
             notes.add(StatusCode.LEADER_ONLY_FETCH.of("version", LEADER_ONLY_FETCH));
         }
-        notes.addAll(faults.brokerNotes(
+        notes.addAll(shared.faults.brokerNotes(
                 nodes().stream().map(Node::id).collect(Collectors.toSet()),
                 mirror.executor().elapsedMs()));
         String servers = String.join(",", mirror.config().bootstrapServers());
-        faults.aclNotes(mirror::covers, prefix()).forEach(note -> notes.add(note.with("source", servers)));
+        shared.faults.aclNotes(mirror::covers, prefix()).forEach(note -> notes.add(note.with("source", servers)));
         return state().is(StatusCode.CONNECTED) ? notes : List.of();
     }
 
     public void close() {
         target.ifPresent(SourceCluster::close);
-        client.close();
+        shared.client.close();
         closeUndoClients();
     }
 

@@ -52,16 +52,18 @@ public final class SourceGroupConfigs {
                                         LIMITS,
                                         batch -> batch.send(
                                                 ConfigCalls.describe(ConfigCalls.GROUP, batch.keys(), read.keys)),
-                                        results -> results.forEach(read::onResult))))
+                                        results -> results.forEach(
+                                                (group, result) -> read.onResult(group, result, source.side())))))
                 .thenApply(done -> read.found);
     }
 
-    private void onResult(String group, Result<List<ConfigEntry>> result) {
+    private void onResult(String group, Result<List<ConfigEntry>> result, String side) {
         switch (result.error()) {
             case NONE -> onConfigs(group, result.value());
             case GROUP_AUTHORIZATION_FAILED -> found.denied().add(group);
             default ->
-                found.failures().put(group, (result.failure() == null ? "the source returned " : "") + result.reason());
+                found.failures()
+                        .put(group, (result.failure() == null ? "the " + side + " returned " : "") + result.reason());
         }
     }
 

@@ -163,7 +163,7 @@ public final class SourceGroups {
                         .sorted(Comparator.comparingInt(Node::id))
                         .toList();
         if (nodes.isEmpty() && !query.selected().isEmpty()) {
-            problem("no source broker is known yet");
+            problem("no " + source.side() + " broker is known yet");
         }
         return flow.each(nodes, REQUESTS_IN_FLIGHT, node -> connect(node.id()));
     }
@@ -181,7 +181,7 @@ public final class SourceGroups {
     }
 
     private void notListed(int node, String reason) {
-        problem("source broker " + node + " did not list its groups: " + reason);
+        problem(source.side() + " broker " + node + " did not list its groups: " + reason);
     }
 
     private CompletableFuture<List<Void>> readListed() {
@@ -322,7 +322,7 @@ public final class SourceGroups {
                                             (group, result) -> onResult(group, result, this::ofShareGroup, found)));
                 })
                 .exceptionally(failure -> {
-                    problem("source broker " + connection.node().id() + " did not return group offsets: "
+                    problem(source.side() + " broker " + connection.node().id() + " did not return group offsets: "
                             + Texts.reason(failure));
                     return null;
                 });

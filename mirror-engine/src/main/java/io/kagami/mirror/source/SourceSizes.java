@@ -49,8 +49,9 @@ public final class SourceSizes {
 
     /** The largest replica of each partition. Fails if a partition was not reported. */
     public static CompletableFuture<Map<TopicPartition, Long>> ofPartitions(SourceCluster source, String topic) {
-        SourceSizes sizes = new SourceSizes(source);
-        return source.metadata(List.of(topic))
+        SourceSizes sizes = new SourceSizes(source.forTopic(topic));
+        return sizes.source
+                .metadata(List.of(topic))
                 .thenCompose(metadata ->
                         sizes.read(metadata.nodes().keySet(), metadata.topics().values()))
                 .thenApply(sum -> {
@@ -75,12 +76,14 @@ public final class SourceSizes {
 
     private void onResult(Result<List<LogCalls.Directory>> result) {
         if (result.ok()) {
-            result.value().forEach(directory -> directory
-                    .replicas()
-                    .forEach(replica -> largestReplicas.merge(replica.partition(), replica.bytes(), Math::max)));
+            result.value()
+                    .forEach(directory -> directory
+                            .replicas()
+                            .forEach(
+                                    replica -> largestReplicas.merge(replica.partition(), replica.bytes(), Math::max)));
         } else {
             problem = result.error() == Errors.CLUSTER_AUTHORIZATION_FAILED
-                    ? "allow the mirror's principal DESCRIBE on the source cluster"
+                    ? "allow the mirror's principal DESCRIBE on the " + source.side() + " cluster"
                     : "DescribeLogDirs: " + result.reason();
         }
     }
@@ -101,6 +104,7 @@ public final class SourceSizes {
                 List.of(),
                 bytes.size() == topics.size()
                         ? null
-                        : Objects.requireNonNullElse(problem, "the source did not report all partitions"));
+                        : Objects.requireNonNullElse(
+                                problem, "the " + source.side() + " did not report all partitions"));
     }
 }

@@ -56,7 +56,7 @@ public record TargetClient(Flow flow, SourceCluster cluster, Map<String, String>
 
     /** Also verifies the cluster id, and refreshes the topic's leaders. */
     public CompletableFuture<ClusterMetadata> metadata(String topic) {
-        return flow.on(cluster.sharedMetadata(List.of(topic)));
+        return flow.on(cluster.forTopic(topic).sharedMetadata(List.of(topic)));
     }
 
     public <R> CompletableFuture<R> send(int node, Call<R> call) {

@@ -65,9 +65,9 @@ public final class ClusterUnreachable extends ConnectionClosed {
                 + (more > 0 ? " and " + more + " more" : "");
     }
 
-    /** The same failure, with a message that names the cluster as a mirror's source. */
-    public ClusterUnreachable ofSource() {
-        return new ClusterUnreachable("source broker", faults, remedy, ownCluster);
+    /** The same failure, for a caller to whom the cluster is the "source" or the "target". */
+    public ClusterUnreachable on(String side) {
+        return new ClusterUnreachable(side + " broker", faults, remedy, ownCluster);
     }
 
     /** Whether one of the addresses leads to the client's own cluster. */

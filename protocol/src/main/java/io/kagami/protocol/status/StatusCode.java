@@ -33,11 +33,11 @@ public enum StatusCode {
     SOURCE_UNREACHABLE(DIFFERS, "the source has been unreachable since {since}: {reason}", Remedy.CHECK_SOURCE),
     WRONG_CLUSTER(
             DIFFERS,
-            "the source cluster id is {clusterId}, but this mirror is pinned to {pinnedId}",
+            "the cluster at the mirror's address has the ID {clusterId}, but this mirror is pinned to {pinnedId}",
             Remedy.CORRECT_ADDRESS),
     SOURCE_IS_DESTINATION(
             DIFFERS,
-            "the source is the destination cluster itself (ID {clusterId}), and a cluster cannot mirror itself",
+            "the mirror's address leads to the destination cluster itself (ID {clusterId}), and a cluster cannot mirror itself",
             Remedy.REPLACE_MIRROR),
 
     // Frozen clusters
@@ -527,7 +527,7 @@ public enum StatusCode {
     // ACL sync
     ACLS_NOT_ENFORCED(
             DIFFERS,
-            "{evidence}, but the destination has no authorizer, so every client has full access to it",
+            "{evidence}, but this cluster has no authorizer, so every client has full access to it",
             Remedy.SET_AUTHORIZER),
     ACLS_WITHOUT_EFFECT(
             DIFFERS,

@@ -55,6 +55,9 @@ public final class Pushes {
     private static final int NOTES_MAX = 5;
 
     private final PushPeers peers;
+    /** To an undo, the cluster is the source. */
+    private final PushPeers undoPeers;
+
     private final PushStages stages;
     private Function<String, CompletableFuture<SavedTarget>> undos = topic -> completedFuture(SavedTarget.NONE);
 
@@ -66,18 +69,22 @@ public final class Pushes {
             Syncs syncs,
             Tails tails,
             RejoinGate rejoin) {
-        TargetClient client = new TargetClient(mirror.flow(), cluster);
-        this.peers = new PushPeers(
-                mirror,
-                term,
-                nodes,
-                client,
-                new TargetLogs(client),
-                new TargetGroups(client),
-                new TargetReaders(client),
-                syncs,
-                tails,
-                rejoin);
+        Function<SourceCluster, PushPeers> peersOn = side -> {
+            TargetClient client = new TargetClient(mirror.flow(), side);
+            return new PushPeers(
+                    mirror,
+                    term,
+                    nodes,
+                    client,
+                    new TargetLogs(client),
+                    new TargetGroups(client),
+                    new TargetReaders(client),
+                    syncs,
+                    tails,
+                    rejoin);
+        };
+        this.peers = peersOn.apply(cluster);
+        this.undoPeers = peersOn.apply(cluster.asSource());
         this.stages = new PushStages(peers);
     }
 
@@ -88,7 +95,7 @@ public final class Pushes {
     /** @param saved tells the push of an undo what it need not salvage of a topic */
     public UndoTarget forUndos(Function<String, CompletableFuture<SavedTarget>> saved) {
         undos = saved;
-        return new UndoTarget(peers);
+        return new UndoTarget(undoPeers);
     }
 
     public Runnable handOver(Operation operation) {
@@ -99,7 +106,7 @@ public final class Pushes {
     private PushPeers peersOf(Operation operation) {
         TopicRequest selection = operation.request().selection();
         return selection.permits().contains(Mark.UNDO)
-                ? peers.forTopic(selection.topics().get(0))
+                ? undoPeers.forTopic(selection.topics().get(0))
                 : peers;
     }
 

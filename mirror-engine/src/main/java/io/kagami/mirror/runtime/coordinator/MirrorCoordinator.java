@@ -63,6 +63,7 @@ import io.kagami.mirror.status.FinalLog;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.status.TotalLag;
 import io.kagami.mirror.sync.Syncs;
+import io.kagami.mirror.sync.acls.SourceProtection;
 import io.kagami.mirror.sync.configs.ConfigSync;
 import io.kagami.mirror.undo.coordinator.Predecessors;
 import io.kagami.mirror.undo.coordinator.TopicReplacements;
@@ -231,7 +232,9 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         }
         // A stored operation is resumed without this question, and so are the steps of an undo.
         refuseIfUnavailable(request.kind());
-        return syncs.accounts().protection().admitWrites().thenCompose(admitted -> operations.submit(request));
+        SourceProtection protection = syncs.accounts().protection();
+        return (request.kind() == MirrorOperation.Kind.UNDO ? protection.admitWrites() : protection.admitPush())
+                .thenCompose(admitted -> operations.submit(request));
     }
 
     private void refuseIfUnavailable(MirrorOperation.Kind kind) {

@@ -98,7 +98,7 @@ public final class SourceAccounts {
         this.mirror = mirror;
         this.cluster = cluster;
         SourceSecurity source = new SourceSecurity(cluster);
-        this.protection = new SourceProtection(mirror, cluster.asTarget());
+        this.protection = new SourceProtection(mirror, cluster.asTarget().asSource());
         this.acls = new Listing<>(
                 "ACLs",
                 "DESCRIBE",

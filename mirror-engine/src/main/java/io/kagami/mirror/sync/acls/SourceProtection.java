@@ -72,21 +72,27 @@ public final class SourceProtection {
 
     /** Says that the running mirror is more open than its source, according to the last listing. */
     Optional<Notice> exposure() {
-        return exposure(currentUse());
+        return exposure(currentUse(), source);
     }
 
-    private Optional<Notice> exposure(Use use) {
+    private Optional<Notice> exposure(Use use, SourceCluster cluster) {
         boolean exposed = known != null && guards(use) && !known.isMetWithoutAuthorizer(local.requiresLogins());
-        return exposed ? Optional.of(StatusCode.ACLS_NOT_ENFORCED.of("evidence", known.evidence())) : Optional.empty();
+        return exposed
+                ? Optional.of(StatusCode.ACLS_NOT_ENFORCED.of("evidence", known.evidence(cluster.side())))
+                : Optional.empty();
     }
 
     /** Asks the source again. A source that has never answered may be protected, so that is a refusal too. */
     CompletableFuture<Optional<Notice>> refusal(Use use) {
+        return refusal(use, source);
+    }
+
+    private CompletableFuture<Optional<Notice>> refusal(Use use, SourceCluster cluster) {
         if (!guards(use) || (known != null && !source.isReachable())) {
-            return completedFuture(exposure(use));
+            return completedFuture(exposure(use, cluster));
         }
         CompletableFuture<Optional<String>> failed = Stages.map(
-                new SourceSecurity(source).acls(mirror.config()),
+                new SourceSecurity(cluster).acls(mirror.config()),
                 listing -> {
                     onListing(listing);
                     return Optional.empty();
@@ -96,11 +102,14 @@ public final class SourceProtection {
                     return Optional.of(Texts.reason(failure));
                 });
         return mirror.flow()
-                .within(TIMEOUT_MS, mirror.flow().resume(failed), Optional.of("the source does not respond"))
+                .within(
+                        TIMEOUT_MS,
+                        mirror.flow().resume(failed),
+                        Optional.of("the " + cluster.side() + " does not respond"))
                 .thenApply(reason -> known == null
-                        ? reason.map(why ->
-                                StatusCode.NOT_CHECKED.of("reason", "the source's ACLs cannot be listed: " + why))
-                        : exposure(use));
+                        ? reason.map(why -> StatusCode.NOT_CHECKED.of(
+                                "reason", "the " + cluster.side() + "'s ACLs cannot be listed: " + why))
+                        : exposure(use, cluster));
     }
 
     /** Fails with {@link Refused} unless a command may change the source. */
@@ -108,10 +117,19 @@ public final class SourceProtection {
         return admit(Use.WRITE);
     }
 
+    /** As {@link #admitWrites}, for a command to which the cluster is the target. */
+    public CompletableFuture<Void> admitPush() {
+        return admit(Use.WRITE, source.asTarget());
+    }
+
     CompletableFuture<Void> admit(Use use) {
-        return refusal(use)
+        return admit(use, source);
+    }
+
+    private CompletableFuture<Void> admit(Use use, SourceCluster cluster) {
+        return refusal(use, cluster)
                 .thenAccept(refusal -> refusal.ifPresent(cause -> {
-                    throw new Refused(errorOf(cause).code(), explain(cause, use));
+                    throw new Refused(errorOf(cause).code(), explain(cause, use, cluster.side()));
                 }));
     }
 
@@ -120,13 +138,14 @@ public final class SourceProtection {
         return refusal.is(StatusCode.ACLS_NOT_ENFORCED) ? Errors.POLICY_VIOLATION : Errors.NETWORK_EXCEPTION;
     }
 
-    private String explain(Notice refusal, Use use) {
+    private String explain(Notice refusal, Use use, String side) {
         String waiver = use == Use.READ
                 ? "To accept that every client can read the copies, set the mirror config acls.exclude=* instead."
-                : "This command changes the source with the mirror's rights, so acls.exclude=* does not allow it.";
+                : "This command changes the " + side
+                        + " with the mirror's rights, so acls.exclude=* does not allow it.";
         if (!refusal.is(StatusCode.ACLS_NOT_ENFORCED)) {
             return refusal.cause()
-                    + ". Without an authorizer, this cluster must know that the source is open to everyone."
+                    + ". Without an authorizer, this cluster must know that the " + side + " is open to everyone."
                     + " Repeat the command, or set up an authorizer; see docs/operate/security.md.\n" + waiver;
         }
         return refusal.cause() + ". " + local.remedy(known != Restriction.LOGIN) + "\n" + waiver;

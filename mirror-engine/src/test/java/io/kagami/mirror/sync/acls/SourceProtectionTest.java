@@ -5,6 +5,7 @@ import static io.kagami.mirror.Ports.port;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.MirrorFixture;
+import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.role.TopicRole;
 import io.kagami.mirror.ports.LocalAcls;
 import io.kagami.mirror.sync.acls.SourceProtection.Use;
@@ -79,6 +80,21 @@ class SourceProtectionTest {
         assertThat(admit(Use.READ)).isEqualTo(Errors.POLICY_VIOLATION);
         create();
         assertThat(admit(Use.READ)).isEqualTo(Errors.NETWORK_EXCEPTION);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"CLUSTER_AUTHORIZATION_FAILED, false", "UNKNOWN_SERVER_ERROR, false", "NONE, true"})
+    void theRefusalOfAPushNamesTheTarget(Errors response, boolean silent) {
+        respond(response);
+        if (silent) {
+            fixture.client.responding = new CompletableFuture<>();
+        }
+        assertThat(reason(protection.admitPush())).contains("target").doesNotContain("source");
+        assertThat(reason(protection.admitWrites())).contains("source").doesNotContain("target");
+    }
+
+    private String reason(CompletableFuture<Void> admission) {
+        return fixture.result(admission.handle((admitted, failure) -> Texts.reason(failure)), 3_000);
     }
 
     @Test

@@ -102,7 +102,7 @@ class MirrorMutantsTest extends MutantSuite {
                     Scenario.DELETED_MIRROR::run,
                     edit("mirror/copy/fetch/SourceFetcher", "used != connection || closed", "used != connection"),
                     edit("mirror/copy/fetch/SourceFetcher", "parts.clear(); if (connection != null) {", "if (false) {"),
-                    edit("mirror/source/SourceCluster", "client.close();", "")),
+                    edit("mirror/source/SourceCluster", "shared.client.close();", "")),
             mutant(
                     "a diverged log is truncated to its high watermark",
                     Invariant.PROGRESS,
@@ -128,7 +128,10 @@ class MirrorMutantsTest extends MutantSuite {
                     "the cluster id is checked only once",
                     Invariant.IDENTICAL_BATCHES,
                     Scenario.IMPOSTOR::run,
-                    edit("mirror/source/SourceCluster", "clusterId.equals(pinned)", "respondedAtMs >= 0")),
+                    edit(
+                            "mirror/source/SourceCluster",
+                            "clusterId.equals(shared.pinned)",
+                            "shared.respondedAtMs >= 0")),
             mutant(
                     "the topic id is not checked",
                     Invariant.IDENTICAL_BATCHES,

@@ -5,14 +5,14 @@ import java.util.Optional;
 
 /** How a source keeps clients from its data. */
 public enum Restriction {
-    NONE("the source admits everyone"),
+    NONE("admits everyone"),
     /** The source has no authorizer. */
-    LOGIN("the source requires a login"),
-    ACLS("the source has ACLs"),
+    LOGIN("requires a login"),
+    ACLS("has ACLs"),
     /** The mirror may not list them. */
-    HIDDEN_ACLS("the source enforces ACLs"),
+    HIDDEN_ACLS("enforces ACLs"),
     /** Such as IAM policies, role bindings or super users. */
-    OTHER_RIGHTS("the source requires a login and grants rights without ACLs");
+    OTHER_RIGHTS("requires a login and grants rights without ACLs");
 
     private final String evidence;
 
@@ -40,7 +40,8 @@ public enum Restriction {
         return this == NONE || (this == LOGIN && everyListenerRequiresLogin);
     }
 
-    public String evidence() {
-        return evidence;
+    /** @param side "source" or "target" */
+    public String evidence(String side) {
+        return "the " + side + " " + evidence;
     }
 }
