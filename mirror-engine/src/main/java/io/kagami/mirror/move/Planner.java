@@ -101,7 +101,7 @@ final class Planner {
             Collection<String> aclTopics,
             AclCopy.Mode aclMode,
             boolean whole) {
-        List<SourceTopic> topics = new TopicSurvey(source, refusals::add).read(metadata, starts);
+        List<SourceTopic> topics = new TopicSurvey(source, refusals::add).read(metadata, starts, whole);
         Set<String> names = metadata.topics().keySet();
         Set<String> groups = listing.within(names).keySet();
         checkSourceGroups(listing);

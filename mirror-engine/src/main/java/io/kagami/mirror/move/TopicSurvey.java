@@ -21,6 +21,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.TopicPartition;
@@ -37,6 +38,7 @@ final class TopicSurvey {
     private static final int PER_PARTITION_MIN = 2;
     private static final int PER_PARTITION_MAX = 16;
     private static final int TOPICS_AT_ONCE = 500;
+    private static final long ELECTION_MS = 10_000;
 
     private final Side source;
     private final Wire wire;
@@ -53,11 +55,22 @@ final class TopicSurvey {
      * Omits the topics that it refuses.
      *
      * @param copyStarts see {@link CopyStarts}
+     * @param patient whether it waits for an election, because nothing repeats the plan
      */
-    List<SourceTopic> read(ClusterMetadata metadata, Map<String, List<Long>> copyStarts) {
+    List<SourceTopic> read(ClusterMetadata metadata, Map<String, List<Long>> copyStarts, boolean patient) {
         Offsets offsets = new Offsets(wire);
         Map<TopicPartition, Long> starts = offsets.starts(metadata);
         Map<TopicPartition, Long> ends = offsets.ends(metadata);
+        Set<TopicPartition> all = Offsets.leaders(metadata).keySet();
+        BooleanSupplier complete = () -> starts.keySet().containsAll(all) && ends.keySet().containsAll(all);
+        if (patient && !complete.getAsBoolean()) {
+            Pauses.until(ELECTION_MS, () -> {
+                ClusterMetadata now = source.existing(metadata.topics().keySet());
+                starts.putAll(offsets.starts(now));
+                ends.putAll(offsets.ends(now));
+                return complete.getAsBoolean();
+            });
+        }
         Map<TopicPartition, Long> bytes = offsets.bytes(metadata);
         Map<TopicPartition, LogSample> samples = new HashMap<>();
         ends.forEach((partition, end) -> {
