@@ -22,11 +22,23 @@ import org.apache.kafka.common.protocol.ApiKeys;
 record GroupCopy(MoveContext move, String name, boolean share) {
     void set(GroupPlace place) {
         copyConfigs();
+        Groups groups = new Groups(move.target().wire());
+        if (!share) {
+            require(groups.commit(name, withMetadata(place.source())));
+            return;
+        }
+        require(groups.commit(name, true, withUnstarted(place)));
+        Map<TopicPartition, Long> advanced =
+                new ShareAcknowledgements(move, name).copy(place.source().keySet());
+        if (!advanced.isEmpty()) {
+            require(groups.commit(name, true, advanced));
+        }
+    }
+
+    private void require(Map<TopicPartition, Result<Void>> commits) {
         Wire wire = move.target().wire();
-        Groups groups = new Groups(wire);
-        (share ? groups.commit(name, true, withUnstarted(place)) : groups.commit(name, withMetadata(place.source())))
-                .forEach((partition, result) -> wire.value(
-                        result, "Cannot set the offset of group " + Printable.of(name) + " in " + partition));
+        commits.forEach((partition, result) ->
+                wire.value(result, "Cannot set the offset of group " + Printable.of(name) + " in " + partition));
     }
 
     /** Kafka would start a share group at the end of a partition for which it has no offset. */

@@ -4,9 +4,7 @@ import io.kagami.mirror.core.offsets.ShareState;
 import io.kagami.mirror.core.offsets.ShareState.Delivery;
 import io.kagami.mirror.core.offsets.ShareState.Range;
 import io.kagami.mirror.loop.Flow;
-import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.Node;
-import io.kagami.protocol.client.UnsupportedApi;
 import io.kagami.protocol.client.admin.Call;
 import io.kagami.protocol.client.admin.Endpoint;
 import io.kagami.protocol.client.admin.Result;
@@ -17,7 +15,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Stream;
 import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
@@ -75,20 +72,8 @@ final class ShareStateCopy {
     CompletableFuture<Boolean> isAllowed(String group) {
         Key any = new Key(group, new TopicIdPartition(Uuid.ONE_UUID, 0, null));
         coordinators.remove(any);
-        return coordinator(any).handle((found, failure) -> failure == null || !isRefusal(Result.failed(failure)));
-    }
-
-    /** Whether the cluster keeps its share coordinators from this principal, or from all clients. A retry does not help. */
-    static boolean isRefusal(Result<?> result) {
-        return isDenial(result) || isUnsupported(result);
-    }
-
-    static boolean isUnsupported(Result<?> result) {
-        return result.failure() instanceof UnsupportedApi || result.error() == Errors.UNSUPPORTED_VERSION;
-    }
-
-    static boolean isDenial(Result<?> result) {
-        return result.error() == Errors.CLUSTER_AUTHORIZATION_FAILED;
+        return coordinator(any)
+                .handle((found, failure) -> failure == null || !ShareGroupCalls.isRefusal(Result.failed(failure)));
     }
 
     /**
@@ -103,17 +88,10 @@ final class ShareStateCopy {
                                 .thenCompose(metadata -> send(
                                         key,
                                         ShareGroupCalls.read(
-                                                key.group(), key.partition(), leaderEpoch(metadata, key.partition()))))
+                                                key.group(),
+                                                key.partition(),
+                                                ShareGroupCalls.leaderEpoch(metadata, key.partition()))))
                                 .exceptionally(Result::failed));
-    }
-
-    private static int leaderEpoch(ClusterMetadata metadata, TopicIdPartition partition) {
-        return Stream.ofNullable(metadata.topics().get(partition.topic()))
-                .filter(topic -> topic.topicId().equals(partition.topicId()))
-                .flatMap(topic -> topic.partitions().stream())
-                .filter(info -> info.partition() == partition.partition())
-                .mapToInt(ClusterMetadata.PartitionInfo::leaderEpoch)
-                .reduce(0, Math::max);
     }
 
     /** It never fails. */

@@ -94,8 +94,8 @@ public final class SourceShares {
     }
 
     private void remember(Result<?> result) {
-        denied |= ShareStateCopy.isDenial(result);
-        if (ShareStateCopy.isUnsupported(result)) {
+        denied |= ShareGroupCalls.isDenial(result);
+        if (ShareGroupCalls.isUnsupported(result)) {
             unsupportedUntilMs = nextRefreshMs();
         }
     }
@@ -153,7 +153,7 @@ public final class SourceShares {
         return states.read(group, described.partition(), start.leaderEpoch()).thenApply(read -> {
             ShareState state = read.ok() && read.value().startOffset() >= 0 ? read.value() : null;
             remember(read);
-            return ShareStateCopy.isRefusal(read) ? startOnly : new Row(state, read.error(), start.lag(), true);
+            return ShareGroupCalls.isRefusal(read) ? startOnly : new Row(state, read.error(), start.lag(), true);
         });
     }
 
@@ -220,7 +220,7 @@ public final class SourceShares {
                     return Tasks.all(writes).thenAccept(results -> {
                         for (Result<?> result : results) {
                             remember(result);
-                            if (!ShareStateCopy.isUnsupported(result)) {
+                            if (!ShareGroupCalls.isUnsupported(result)) {
                                 TargetClient.check(ApiKeys.WRITE_SHARE_GROUP_STATE, result);
                             }
                         }

@@ -82,7 +82,7 @@ final class MoveAudit {
     void onSourceRequest(ApiMessage request) {
         ApiKeys api = ApiKeys.forId(request.apiKey());
         Violation.require(
-                api.name().matches("API_VERSIONS|METADATA|FIND_COORDINATOR|LIST_.*|DESCRIBE_.*|OFFSET_F.*"),
+                api.name().matches("API_VERSIONS|METADATA|FIND_COORDINATOR|LIST_.*|.*DESCRIBE.*|READ_.*|OFFSET_F.*"),
                 Invariant.UNHARMED_TARGET,
                 () -> "The old cluster gets " + request);
     }
@@ -140,7 +140,12 @@ final class MoveAudit {
         Snapshot before = world.old.topics.containsKey(topic) ? known.get(topic) : new Snapshot(List.of(), Map.of());
         for (int partition = 0; partition < before.ends().size(); partition++) {
             if (!reports.test(Code.SOURCE_CHANGED)) {
-                checkRecords(topic, partition, before.ends().get(partition), reports.test(StatusCode.RETENTION_GAP), reports.test(Code.START_POSITION));
+                checkRecords(
+                        topic,
+                        partition,
+                        before.ends().get(partition),
+                        reports.test(StatusCode.RETENTION_GAP),
+                        reports.test(Code.START_POSITION));
             }
             if (!moved.contains(topic) && !reports.test(Code.OFFSETS_DIFFER)) {
                 checkOffsets(topic, partition, before);

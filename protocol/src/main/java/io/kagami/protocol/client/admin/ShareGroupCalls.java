@@ -1,12 +1,14 @@
 package io.kagami.protocol.client.admin;
 
 import io.kagami.protocol.Causes;
+import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.UnsupportedApi;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
@@ -114,14 +116,38 @@ public final class ShareGroupCalls {
                         .forEach(partition ->
                                 results.add(partition, response.errorCode(), response.errorMessage(), () -> null));
             }
-            response.responses().forEach(topic -> topic.partitions()
-                    .forEach(row -> results.add(
-                            new TopicPartition(topic.topicName(), row.partitionIndex()),
-                            row.errorCode(),
-                            row.errorMessage(),
-                            () -> null)));
+            response.responses()
+                    .forEach(topic -> topic.partitions()
+                            .forEach(row -> results.add(
+                                    new TopicPartition(topic.topicName(), row.partitionIndex()),
+                                    row.errorCode(),
+                                    row.errorMessage(),
+                                    () -> null)));
             return results.toMap();
         });
+    }
+
+    /** Whether the cluster keeps its share coordinators from this principal, or from all clients. A retry does not help. */
+    public static boolean isRefusal(Result<?> result) {
+        return isDenial(result) || isUnsupported(result);
+    }
+
+    public static boolean isUnsupported(Result<?> result) {
+        return result.failure() instanceof UnsupportedApi || result.error() == Errors.UNSUPPORTED_VERSION;
+    }
+
+    public static boolean isDenial(Result<?> result) {
+        return result.error() == Errors.CLUSTER_AUTHORIZATION_FAILED;
+    }
+
+    /** 0 unless the metadata has the partition. */
+    public static int leaderEpoch(ClusterMetadata metadata, TopicIdPartition partition) {
+        return Stream.ofNullable(metadata.topics().get(partition.topic()))
+                .filter(topic -> topic.topicId().equals(partition.topicId()))
+                .flatMap(topic -> topic.partitions().stream())
+                .filter(info -> info.partition() == partition.partition())
+                .mapToInt(ClusterMetadata.PartitionInfo::leaderEpoch)
+                .reduce(0, Math::max);
     }
 
     /** Kafka stores a leader epoch that is higher than its own, and then fences the partition's leader. */

@@ -109,11 +109,7 @@ public final class Groups {
             committed(group).forEach((partition, offset) -> positions.put(partition, new Position(offset, -1)));
             return positions;
         }
-        Endpoint coordinator =
-                Endpoint.of(wire.client(), wire.coordinator(GROUP_KEY, group).id());
-        for (ShareGroupCalls.Described row : wire.value(
-                wire.await(ShareGroupCalls.offsets(coordinator, List.of(group))).get(group),
-                "Cannot read the offsets of group " + Printable.of(group))) {
+        for (ShareGroupCalls.Described row : shareOffsets(group)) {
             if (row.result().ok() && row.result().value().offset() >= 0) {
                 positions.put(
                         row.partition().topicPartition(),
@@ -123,6 +119,14 @@ public final class Groups {
             }
         }
         return positions;
+    }
+
+    public List<ShareGroupCalls.Described> shareOffsets(String group) {
+        Endpoint coordinator =
+                Endpoint.of(wire.client(), wire.coordinator(GROUP_KEY, group).id());
+        return wire.value(
+                wire.await(ShareGroupCalls.offsets(coordinator, List.of(group))).get(group),
+                "Cannot read the offsets of group " + Printable.of(group));
     }
 
     /** Committed offsets of a group that is not a share group. */
