@@ -20,14 +20,26 @@ import org.apache.kafka.common.protocol.ApiKeys;
 
 /** Gives the target the offsets and configs of one group that moves by itself. */
 record GroupCopy(MoveContext move, String name, boolean share) {
-    /** @param found those that the target has now */
-    void set(Map<TopicPartition, Long> offsets, Map<TopicPartition, Long> found) {
+    /** @param offsets the source's, or lower ones where the group has read records that the target lacks */
+    void set(GroupPlace place, Map<TopicPartition, Long> offsets) {
         copyConfigs();
+        Groups groups = new Groups(move.target().wire());
+        if (!share) {
+            require(groups.commit(name, withMetadata(offsets)));
+            return;
+        }
+        require(groups.commit(name, true, withUnstarted(offsets, place.target())));
+        Map<TopicPartition, Long> advanced =
+                new ShareAcknowledgements(move, name).copy(offsets.keySet().stream().filter(partition -> offsets.get(partition).equals(place.source().get(partition))).collect(Collectors.toSet()));
+        if (!advanced.isEmpty()) {
+            require(groups.commit(name, true, advanced));
+        }
+    }
+
+    private void require(Map<TopicPartition, Result<Void>> commits) {
         Wire wire = move.target().wire();
-        Groups groups = new Groups(wire);
-        (share ? groups.commit(name, true, withUnstarted(offsets, found)) : groups.commit(name, withMetadata(offsets)))
-                .forEach((partition, result) -> wire.value(
-                        result, "Cannot set the offset of group " + Printable.of(name) + " in " + partition));
+        commits.forEach((partition, result) ->
+                wire.value(result, "Cannot set the offset of group " + Printable.of(name) + " in " + partition));
     }
 
     /** Kafka would start a share group at the end of a partition for which it has no offset. */

@@ -312,7 +312,7 @@ final class GroupSwitch {
             move.changeGroup(name, group -> group.leaving(place.source(), keeps ? Map.of() : place.target()));
             if (!keeps && !place.source().isEmpty()) {
                 boolean share = source.watch().groups().get(name).share();
-                new GroupCopy(move, name, share).set(given.get(name), place.target());
+                new GroupCopy(move, name, share).set(place, given.get(name));
                 if (!given.get(name).equals(place.source())) {
                     move.warn(List.of(Code.OFFSETS_DIFFER.of(
                             null,
