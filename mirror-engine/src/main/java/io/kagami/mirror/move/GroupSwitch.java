@@ -50,6 +50,7 @@ final class GroupSwitch {
     private final MoveContext move;
     private final StoredMove stored;
     private final SourceReader source;
+    private final TargetMarkers markers;
     private final Function<List<String>, List<Finding>> gaps;
     private final boolean force;
 
@@ -65,6 +66,7 @@ final class GroupSwitch {
         this.move = move;
         this.stored = move.stored();
         this.source = source;
+        this.markers = new TargetMarkers(move.source(), move.target());
         this.force = move.request().has(Option.FORCE);
     }
 
@@ -169,18 +171,15 @@ final class GroupSwitch {
                 case MOVABLE -> due.put(name, place);
             }
         }
-        due.forEach((name, place) -> CopyStarts.unread(stored.starts(), name, place.source()).ifPresent(refusals::add));
+        due.forEach((name, place) ->
+                CopyStarts.unread(stored.starts(), name, place.source()).ifPresent(refusals::add));
         SortedSet<String> read = topicsOf(due.keySet());
         read.retainAll(Set.copyOf(stored.topicsIn(Stage.COPYING)));
         refusals.addAll(gaps.apply(List.copyOf(read)));
-        refusals.addAll(new TargetMarkers(move.source(), move.target())
-                .readerRefusals(
-                        topicsOf(due.keySet().stream()
-                                        .filter(name -> !due.get(name).switched())
-                                        .toList())
-                                .stream()
-                                .filter(name -> read.contains(name) && !finishing.contains(name))
-                                .toList()));
+        SortedSet<String> early = topicsOf(
+                due.keySet().stream().filter(name -> !due.get(name).switched()).toList());
+        early.removeIf(name -> !read.contains(name) || finishing.contains(name));
+        refusals.addAll(markers.readerRefusals(early));
         if (refusals.isEmpty()) {
             delays.addAll(awaitTopics(read, due.values()));
         }

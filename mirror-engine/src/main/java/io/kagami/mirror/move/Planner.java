@@ -255,7 +255,9 @@ final class Planner {
         // A plan that was not accepted may have left them, with other start offsets.
         for (String name : names) {
             Relay.Topic topic = before.getOrDefault(name, Relay.Topic.ABSENT);
-            if (topic.exists() && !topic.isPushed() && written.apply(name).equals(Written.UNKNOWN)
+            if (topic.exists()
+                    && !topic.isPushed()
+                    && written.apply(name).equals(Written.UNKNOWN)
                     && (topic.leavesOut() || starts.containsKey(name))) {
                 node.forget(name);
                 before.remove(name);

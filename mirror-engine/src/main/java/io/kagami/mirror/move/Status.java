@@ -34,6 +34,7 @@ final class Status {
     private final MoveContext move;
     private final StoredMove stored;
     private final SourceReader source;
+    private final TargetMarkers markers;
     private final Pace pace = new Pace();
 
     /** The problems of the last reading, without their texts, whose figures change. */
@@ -43,6 +44,7 @@ final class Status {
         this.move = move;
         this.stored = move.stored();
         this.source = source;
+        this.markers = new TargetMarkers(move.source(), move.target());
     }
 
     /** For {@code --status}. */
@@ -194,7 +196,7 @@ final class Status {
         List<MoveStatus.Group> waiting = groups.stream()
                 .filter(group -> group.cluster() == Cluster.SOURCE)
                 .toList();
-        List<String> unfit = new TargetMarkers(move.source(), move.target()).unfitForReaders(open);
+        List<String> unfit = markers.unfitForReaders(open);
         Optional<String> reader = waiting.stream()
                 .filter(group -> group.writes().isEmpty() && Collections.disjoint(group.topics(), unfit))
                 .map(MoveStatus.Group::group)
@@ -204,7 +206,9 @@ final class Status {
         } else if (open.isEmpty()) {
             return List.of();
         }
-        List<String> topics = onSource.sets(open, Application::writes).getFirst();
+        List<String> topics = onSource.sets(
+                        open, each -> Collections.disjoint(each.reads(), unfit) ? each.writes() : each.topics())
+                .getFirst();
         List<String> options = new ArrayList<>(List.of(
                 "--finish",
                 "--topics",
@@ -213,6 +217,6 @@ final class Status {
                 .filter(group ->
                         !Collections.disjoint(group.writes(), topics) || !Collections.disjoint(group.topics(), topics))
                 .forEach(group -> options.addAll(List.of("--groups", CommandText.group(group.group()))));
-        return options;
+        return List.copyOf(options);
     }
 }

@@ -18,12 +18,25 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Finds what a move cannot do if its target forbids transaction markers. The node judges what it has fetched; this reads the source instead. */
-record TargetMarkers(Side source, Side target) {
+final class TargetMarkers {
+    private final Side source;
+    private final Side target;
+
+    /** Null until it is needed. The target logs each denial, so a command that runs for weeks asks only once. */
+    private Boolean forbidden;
+
+    TargetMarkers(Side source, Side target) {
+        this.source = source;
+        this.target = target;
+    }
 
     /** @param topic need not exist */
     private boolean areForbidden(String topic) {
-        return !target.supports(ApiKeys.WRITE_TXN_MARKERS)
-                || !target.wire().call(target.anyBroker(), LogCalls.mayWriteMarkers(topic));
+        if (forbidden == null) {
+            forbidden = !target.supports(ApiKeys.WRITE_TXN_MARKERS)
+                    || !target.wire().call(target.anyBroker(), LogCalls.mayWriteMarkers(topic));
+        }
+        return forbidden;
     }
 
     /**

@@ -22,12 +22,16 @@ import io.kagami.protocol.status.Notice;
 import io.kagami.sim.source.Cleaner;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.source.TransactionalId;
+import io.kagami.sim.source.WriteFault;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.message.WriteTxnMarkersRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.resource.ResourceType;
@@ -297,15 +301,34 @@ class NoMarkersTest {
     }
 
     @Test
+    void aCommandThatFollowsDoesNotKeepAskingForMarkers() {
+        simulate(world -> {
+            world.follow();
+            world.simulated.sleep(10_000);
+            List<ApiMessage> requests = new ArrayList<>();
+            world.faults = request -> {
+                requests.add(request);
+                return WriteFault.NONE;
+            };
+
+            world.simulated.sleep(10_000);
+
+            assertThat(requests).isNotEmpty().noneMatch(WriteTxnMarkersRequestData.class::isInstance);
+        });
+    }
+
+    @Test
     void aGroupOfACompactedTopicMovesOnlyWithIt() {
         simulate(world -> {
             SourceLog log = other(world, "compact");
+            world.old.groups.commit(OTHER, PLAIN, 0, 1, -1);
             world.follow();
             finished(world.moveGroup(PLAIN, List.of()));
 
             assertThat(errors(world.moveGroup(OTHER, List.of(), FORCE))).containsExactly(NEEDS_MARKERS);
             assertThat(offset(world.next, OTHER, OTHER, 0)).isEqualTo(-1);
-            assertThat(world.run(STATUS).status().next()).containsSubsequence("--topics", OTHER, "--groups", OTHER);
+            assertThat(world.run(STATUS).status().next())
+                    .containsSubsequence("--topics", OTHER + "," + PLAIN, "--groups", OTHER);
 
             addGap(world, log);
             finished(world.moveGroup(OTHER, List.of(OTHER)));

@@ -60,6 +60,19 @@ class ForbiddenMarkersTest {
     }
 
     @Test
+    void oneRefusalNamesTheMarkersAndAMissingAcl() {
+        PushWorld.simulate(world -> {
+            world.createLocalTopic(0);
+            world.writer.transact(0, true);
+            world.target.denyCluster();
+            world.target.deny(ResourceType.TOPIC, AclOperation.ALTER_CONFIGS);
+
+            assertThat(refusal(world.operator.push(TOPIC)))
+                    .contains(StatusCode.PUSH_DENIED, StatusCode.PUSH_NEEDS_MARKERS);
+        });
+    }
+
+    @Test
     void aRelayIsRefusedBecauseItsStopWillNeedAMarker() {
         RelayWorld.simulate(1, world -> {
             world.startMirrors();

@@ -18,9 +18,11 @@ import io.kagami.sim.mirror.Operator;
 import io.kagami.sim.undo.UndoWorld.Snapshot;
 import java.util.Map;
 import java.util.TreeMap;
+import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.resource.ResourceType;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -142,9 +144,13 @@ class UndoDeleteRecordsTest {
         });
     }
 
-    @Test
-    void gapsBecomeMarkersOnlyIfTheOperatorAcceptsThat() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void gapsBecomeMarkersOnlyIfTheOperatorAcceptsThat(boolean hiddenCleaner) {
         UndoWorld.simulate(1, world -> {
+            if (hiddenCleaner) {
+                world.target.deny(ResourceType.CLUSTER, AclOperation.DESCRIBE_CONFIGS);
+            }
             world.target.cleaners.enable(false);
             world.source.create(TOPIC, 1);
             world.source.configs.put(TOPIC, new TreeMap<>(Map.of("cleanup.policy", "compact")));
