@@ -162,6 +162,20 @@ class NoMarkersTest {
     }
 
     @Test
+    void aStartPositionBehindTheLastHoleNeedsNoMarker() {
+        simulate(world -> {
+            SourceLog log = other(world, "delete");
+            world.old.groups.committed.remove(OTHER);
+            addGap(world, log);
+            world.startPosition = "latest";
+
+            finished(world.run(ALL, YES, FINISH));
+
+            assertThat(world.next.log(OTHER, 0).start).isEqualTo(log.end);
+        });
+    }
+
+    @Test
     void aTargetWithoutTopicIdsIsRefusedBeforeItGetsATopic() {
         simulate(world -> {
             hideApi(world, true);
