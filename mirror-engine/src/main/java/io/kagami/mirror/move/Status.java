@@ -35,11 +35,13 @@ final class Status {
     private final MoveContext move;
     private final StoredMove stored;
     private final SourceReader source;
+    private final TargetMarkers markers;
 
     Status(MoveContext move, SourceReader source) {
         this.move = move;
         this.stored = move.stored();
         this.source = source;
+        this.markers = new TargetMarkers(move.source(), move.target());
     }
 
     /** For {@code --status}. */
@@ -197,7 +199,7 @@ final class Status {
         List<MoveStatus.Group> waiting = groups.stream()
                 .filter(group -> group.cluster() == Cluster.SOURCE && copied.containsAll(group.topics()))
                 .toList();
-        List<String> unfit = new TargetMarkers(move.source(), move.target()).unfitForReaders(open);
+        List<String> unfit = markers.unfitForReaders(open);
         Optional<String> reader = waiting.stream()
                 .filter(group -> group.writes().isEmpty() && Collections.disjoint(group.topics(), unfit))
                 .map(MoveStatus.Group::group)
@@ -207,7 +209,9 @@ final class Status {
         } else if (open.isEmpty()) {
             return List.of();
         }
-        List<String> topics = onSource.sets(open, Application::writes).getFirst();
+        List<String> topics = onSource.sets(
+                        open, each -> Collections.disjoint(each.reads(), unfit) ? each.writes() : each.topics())
+                .getFirst();
         List<String> options = new ArrayList<>(List.of(
                 "--finish",
                 "--topics",

@@ -18,6 +18,7 @@ final class Watch {
     private final MoveContext move;
     private final SourceReader source;
     private final Copy copy;
+    private final Status reader;
     private final MoveContext reversed;
     private final Copy back;
     private final Pace readings = new Pace();
@@ -31,6 +32,7 @@ final class Watch {
         this.move = move;
         this.source = source;
         this.copy = copy;
+        this.reader = new Status(move, source);
         this.reversed = move.reversed();
         SourceReader onTarget = new SourceReader(reversed.source(), reversed.stored()::movesByItself);
         this.back = new Copy(reversed, onTarget, new LateRecords(reversed, onTarget));
@@ -54,7 +56,7 @@ final class Watch {
         source.readAll();
         move.adoptReceipts(source.watch()::dependentGroups);
         List<Finding> problems = new ArrayList<>(ofCopy);
-        MoveStatus status = new Status(move, source)
+        MoveStatus status = reader
                 .read(Applications.NONE, Map.of(), name -> (move.stored().isCopiedBack(name) ? back : copy).lagMs(name), problems);
         List<String> behind = Stream.concat(copy.behind().stream(), back.behind().stream().filter(move.stored()::isCopiedBack)).toList();
         move.process().onReading(new MoveProcess.Reading(status, problems, ofCopy, behind, Pauses.nowMs()));
