@@ -132,7 +132,10 @@ public final class InProcessMover implements Mover {
                 TopicImage topic = image.topics().get(name);
                 return broker.cluster()
                         .propose(new TopicRecord.MirrorTopicDeleted(
-                                topic.mirror(), image.coordinatorTerm(topic.mirror()), topic.id(), topic.desiredIndex()));
+                                topic.mirror(),
+                                image.coordinatorTerm(topic.mirror()),
+                                topic.id(),
+                                topic.desiredIndex()));
             }
 
             @Override

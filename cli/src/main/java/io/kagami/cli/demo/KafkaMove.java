@@ -72,8 +72,8 @@ record KafkaMove(Demo.Plan plan, Wire source, Wire target, Screen screen, Steps 
         long offset = new Groups(reached).committed(GROUP).getOrDefault(ORDERS, 0L);
         Map<TopicPartition, VisibleRecords> unread = VisibleRecords.read(left, Map.of(ORDERS, committed));
         VisibleRecords.requireEqual(unread, VisibleRecords.read(reached, Map.of(ORDERS, offset)));
-        steps.done("Group " + GROUP + " continued at offset " + Numbers.count(offset) + " on the " + name + ": it read the "
-                + VisibleRecords.total(unread) + " remaining records");
+        steps.done("Group " + GROUP + " continued at offset " + Numbers.count(offset) + " on the " + name
+                + ": it read the " + VisibleRecords.total(unread) + " remaining records");
     }
 
     /** Returns the offset that the group has committed. */

@@ -132,7 +132,8 @@ public final class MoveCommand implements Callable<Integer> {
     @Option(
             names = "--groups",
             paramLabel = "GROUPS",
-            description = "With --finish or --roll-back, move these groups, even if the topics that they read are still copied.")
+            description =
+                    "With --finish or --roll-back, move these groups, even if the topics that they read are still copied.")
     private List<String> groups = new ArrayList<>();
 
     @Option(
@@ -148,8 +149,9 @@ public final class MoveCommand implements Callable<Integer> {
 
     @Option(
             names = "--two-way",
-            description = "With --finish or --roll-back, keep copying the topics to the cluster that they leave, where running groups stay."
-                    + " With --abandon, end that copy to the source.")
+            description =
+                    "With --finish or --roll-back, keep copying the topics to the cluster that they leave, where running groups stay."
+                            + " With --abandon, end that copy to the source.")
     private boolean twoWay;
 
     @Option(names = "--abandon", description = "End the move, or that of --topics, and restore the target's configs.")
@@ -235,9 +237,15 @@ public final class MoveCommand implements Callable<Integer> {
         require(!acls || !noAcls, "--acls cannot be used with --no-acls");
         require(!force || finish || rollBack || abandon, "--force requires --finish, --roll-back or --abandon");
         require(!twoWay || finish || rollBack || abandon, "--two-way requires --finish, --roll-back or --abandon");
-        require(!rollBack || !(finish || acls || follow), "--roll-back cannot be used with --finish, --acls or --follow");
-        require(!(rollBack || twoWay) || !(startOver || dryRun), "--roll-back and --two-way cannot be used with --start-over, which would delete the original, or with --dry-run");
-        require(!rollBack || !topics.topics().isEmpty() || !groups.isEmpty(), "--roll-back requires --topics or --groups");
+        require(
+                !rollBack || !(finish || acls || follow),
+                "--roll-back cannot be used with --finish, --acls or --follow");
+        require(
+                !(rollBack || twoWay) || !(startOver || dryRun),
+                "--roll-back and --two-way cannot be used with --start-over, which would delete the original, or with --dry-run");
+        require(
+                !rollBack || !topics.topics().isEmpty() || !groups.isEmpty(),
+                "--roll-back requires --topics or --groups");
         require(!startOver || !topics.topics().isEmpty(), "--start-over requires --topics");
         TopicFilter.anyOf(
                 Stream.concat(topics.topics().stream(), topics.exclude().stream())
@@ -258,7 +266,11 @@ public final class MoveCommand implements Callable<Integer> {
     }
 
     private void checkDirectory(Optional<Route> stored) {
-        boolean continues = abandon || startOver || status || rollBack || !groups.isEmpty()
+        boolean continues = abandon
+                || startOver
+                || status
+                || rollBack
+                || !groups.isEmpty()
                 || (finish && topics.topics().isEmpty());
         require(
                 !continues || dir == null || stored.isPresent(),
@@ -371,8 +383,8 @@ public final class MoveCommand implements Callable<Integer> {
                         Map.entry(MoveRequest.Option.FOLLOW, follow),
                         Map.entry(MoveRequest.Option.STATUS, status),
                         Map.entry(MoveRequest.Option.FINISH, finish),
- Map.entry(MoveRequest.Option.ROLL_BACK, rollBack),
- Map.entry(MoveRequest.Option.TWO_WAY, twoWay),
+                        Map.entry(MoveRequest.Option.ROLL_BACK, rollBack),
+                        Map.entry(MoveRequest.Option.TWO_WAY, twoWay),
                         Map.entry(MoveRequest.Option.ABANDON, abandon),
                         Map.entry(MoveRequest.Option.START_OVER, startOver),
                         Map.entry(MoveRequest.Option.FORCE, force))

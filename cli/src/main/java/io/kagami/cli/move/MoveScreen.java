@@ -107,7 +107,9 @@ final class MoveScreen implements MoveView {
                         "DELETE " + named + " on the target " + to + ", and copy again?");
             case ABANDON ->
                 confirm(
-                        back ? "The old cluster gets no further record" : "An abandoned topic can only be copied again from its start",
+                        back
+                                ? "The old cluster gets no further record"
+                                : "An abandoned topic can only be copied again from its start",
                         (back ? "End the copy back of " : "Abandon the move of ") + named + "?");
         }
     }
@@ -188,7 +190,11 @@ final class MoveScreen implements MoveView {
                             + (wide > 0 ? ", " + wide + " of them with a prefix or wildcard" : "")
                             + "; Write only at the finish");
         }
-        answer.fact("Way back", plan.rollbackNeeds().isEmpty() ? "--roll-back will work" : "--roll-back needs on the source: " + String.join("; ", plan.rollbackNeeds()));
+        answer.fact(
+                "Way back",
+                plan.rollbackNeeds().isEmpty()
+                        ? "the source allows the writes of --roll-back"
+                        : "--roll-back needs on the source: " + String.join("; ", plan.rollbackNeeds()));
         answer.fact("Target", "keeps all copied records until the finish; nobody else may write to its topics");
         print(answer.lines(0));
         if (!plan.topics().isEmpty()) {
@@ -395,12 +401,20 @@ final class MoveScreen implements MoveView {
         switch (outcome.state()) {
             case PLANNED -> print(List.of("", "This was a dry run; nothing was changed."));
             case STATUS -> status(outcome);
-            case REFUSED -> printFailure((back ? "The rollback" : "The move") + " is refused, and nothing was written to " + (back ? to : "the target") + ".", outcome);
+            case REFUSED ->
+                printFailure(
+                        (back ? "The rollback" : "The move") + " is refused, and nothing was written to "
+                                + (back ? to : "the target") + ".",
+                        outcome);
             case FAILED -> {
                 if (outcome.receipts().isEmpty() && outcome.groups().isEmpty() && outcome.concernsOnlySwitched()) {
                     printFailure("These topics have moved earlier, and need your attention:", outcome);
                 } else if (outcome.receipts().isEmpty() && outcome.groups().isEmpty()) {
-                    printFailure((back ? "The rollback" : "The move") + " has not finished. Do not start the applications on " + (back ? to : "the target") + ".", outcome);
+                    printFailure(
+                            (back ? "The rollback" : "The move")
+                                    + " has not finished. Do not start the applications on "
+                                    + (back ? to : "the target") + ".",
+                            outcome);
                 } else {
                     receipt(outcome);
                     printFailure("These other topics need your attention:", outcome);
@@ -433,7 +447,9 @@ final class MoveScreen implements MoveView {
     private void abandoned(List<String> topics) {
         String named = Numbers.of(topics.size(), "topic") + ": " + TopicNotes.names(topics);
         Answer answer = back
-                ? new Answer(screen).verdict("Ended the copy back of " + named).fact("Old cluster", "has its own configs again, and gets no further record")
+                ? new Answer(screen)
+                        .verdict("Ended the copy back of " + named)
+                        .fact("Old cluster", "has its own configs again, and gets no further record")
                 : new Answer(screen)
                         .verdict("Abandoned the move of " + named)
                         .fact("Source", "is unchanged")
@@ -497,7 +513,9 @@ final class MoveScreen implements MoveView {
                                 .distinct()
                                 .count()));
         List<Finding> losses = outcome.warnings().stream()
-                .filter(warning -> Stream.<Enum<?>>of(StatusCode.RETENTION_GAP, StatusCode.COMPACTION_GAP, Finding.Code.SOURCE_CHANGED).anyMatch(warning::is))
+                .filter(warning -> Stream.<Enum<?>>of(
+                                StatusCode.RETENTION_GAP, StatusCode.COMPACTION_GAP, Finding.Code.SOURCE_CHANGED)
+                        .anyMatch(warning::is))
                 .filter(warning ->
                         receipts.stream().anyMatch(receipt -> receipt.topic().equals(warning.topic())))
                 .toList();
@@ -509,13 +527,21 @@ final class MoveScreen implements MoveView {
                         + (outcome.errors().isEmpty() && outcome.unfinished().isEmpty() ? "the" : "their")
                         + " applications on " + to + ".")
                 .fact("Records", "compared, and equal at the same offsets" + except(losses))
-                .fact("Groups", "continue at the offsets that they had on " + (back ? from : "the source") + except(offsets))
-                .fact("Receipt", dir.resolve(back ? "rollback.json" : "receipt.json").toString());
+                .fact(
+                        "Groups",
+                        "continue at the offsets that they had on " + (back ? from : "the source") + except(offsets))
+                .fact(
+                        "Receipt",
+                        dir.resolve(back ? "rollback.json" : "receipt.json").toString());
         if (twoWay) {
-            answer.fact("Copy back", followed ? "runs to " + from : "is not running until you run: " + command("--follow"));
+            answer.fact(
+                    "Copy back", followed ? "runs to " + from : "is not running until you run: " + command("--follow"));
         }
         if (!outcome.staying().isEmpty()) {
-            answer.fact("Staying", "these groups have not moved, and must keep reading " + from + ": " + Printable.list(outcome.staying(), Printable::of, 1_000));
+            answer.fact(
+                    "Staying",
+                    "these groups have not moved, and must keep reading " + from + ": "
+                            + Printable.list(outcome.staying(), Printable::of, 1_000));
         }
         if (!outcome.unfinished().isEmpty()) {
             answer.fact("Not moved", TopicNotes.names(outcome.unfinished()));
@@ -581,12 +607,17 @@ final class MoveScreen implements MoveView {
                     lines.add("  To copy again, save what only the target has, delete the topic there, and run: "
                             + command("--start-over", "--topics", words));
                 case ABANDON -> lines.add("  To leave it out: " + command("--abandon", "--topics", words));
-                case FORCE -> lines.add("  To do so, repeat the command with " + (back ? "--roll-back" : "--finish") + " --force.");
+                case FORCE ->
+                    lines.add(
+                            "  To do so, repeat the command with " + (back ? "--roll-back" : "--finish") + " --force.");
                 case FINISH_GROUP ->
                     lines.add("  To move the group: "
                             + command("--finish", "--groups", CommandText.group(finding.group())));
-                case ROLL_BACK_GROUP -> lines.add("  To move the group back: " + command("--roll-back", "--groups", CommandText.group(finding.group())));
-                case END_COPY_BACK -> lines.add("  To end the copy back: " + command("--abandon", "--two-way", "--topics", words));
+                case ROLL_BACK_GROUP ->
+                    lines.add("  To move the group back: "
+                            + command("--roll-back", "--groups", CommandText.group(finding.group())));
+                case END_COPY_BACK ->
+                    lines.add("  To end the copy back: " + command("--abandon", "--two-way", "--topics", words));
                 case NONE -> {}
             }
         });

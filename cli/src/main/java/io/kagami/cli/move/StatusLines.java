@@ -54,7 +54,10 @@ record StatusLines(Screen screen, MoveStatus status, long nowMs) {
         if (status.topics().stream().noneMatch(topic -> topic.stage().isCopied())) {
             return "has ended" + (status.followed() ? ", and its process still watches the source" : "");
         } else if (status.followed()) {
-            return "runs" + (status.bytesPerSecond() == null ? "" : " at up to " + Numbers.rate((double) status.bytesPerSecond()));
+            return "runs"
+                    + (status.bytesPerSecond() == null
+                            ? ""
+                            : " at up to " + Numbers.rate((double) status.bytesPerSecond()));
         }
         List<String> starving = status.groups().stream()
                 .filter(group -> group.cluster() != MoveStatus.Cluster.SOURCE)
@@ -83,7 +86,8 @@ record StatusLines(Screen screen, MoveStatus status, long nowMs) {
 
     static String counts(MoveStatus status) {
         long finished = status.topics().stream()
-                .filter(topic -> topic.stage() == MoveStatus.Stage.FINISHED || topic.stage() == MoveStatus.Stage.TWO_WAY)
+                .filter(topic ->
+                        topic.stage() == MoveStatus.Stage.FINISHED || topic.stage() == MoveStatus.Stage.TWO_WAY)
                 .count();
         long moved = status.groups().stream()
                 .filter(group -> group.cluster() == MoveStatus.Cluster.TARGET)

@@ -113,10 +113,11 @@ class MoveCommandTest {
     @ValueSource(strings = {"", "http://127.0.0.1:"})
     void noMoveBeginsWithAMetricsListenerThatIsInvalidOrTaken(String prefix) throws IOException {
         Path other = dir.resolve("other");
-        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
-            String options = "--follow --from 127.0.0.1:%1$d --to 127.0.0.1:%1$d --topics t --metrics-listener %2$s%1$d";
+        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            String options = "--follow --from 127.0.0.1:%1$d --to 127.0.0.1:%1$d --topics t --metrics-listener %2$s%1$d"
+                    .formatted(taken.getLocalPort(), prefix);
 
-            assertThat(run(other, options.formatted(taken.getLocalPort(), prefix))).isEqualTo(ExitCode.FAILED);
+            assertThat(run(other, options)).isEqualTo(ExitCode.FAILED);
         }
         assertThat(other).doesNotExist();
     }

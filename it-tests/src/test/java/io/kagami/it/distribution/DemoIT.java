@@ -146,8 +146,10 @@ class DemoIT {
                 .lines()
                 .filter(l -> l.strip().matches(".*\\s\\d[\\d,. ]*\\s.*\\b(yes|no)\\s*$"))
                 .toList();
-        assertThat(table).as("the table in %s", result.out()).isNotEmpty().allMatch(l -> l.strip()
-                .endsWith("yes"));
+        assertThat(table)
+                .as("the table in %s", result.out())
+                .isNotEmpty()
+                .allMatch(l -> l.strip().endsWith("yes"));
         assertThat(result.out()).contains("Every record batch is identical on source and destination");
     }
 }

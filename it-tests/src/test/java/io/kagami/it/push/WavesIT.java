@@ -195,7 +195,11 @@ class WavesIT {
         removeStreamsMembers(to);
         StreamsApp.sell(tills, 50, sums);
         assertThat(move.run("--roll-back", "--groups", "totals").failed()).containsExactly("APPLICATION_SPLIT");
-        assertThat(move.run("--roll-back", "--topics", "totals.*").finished().json().get("movedGroups")).isEqualTo(List.of("totals"));
+        assertThat(move.run("--roll-back", "--topics", "totals.*")
+                        .finished()
+                        .json()
+                        .get("movedGroups"))
+                .isEqualTo(List.of("totals"));
         MoveRun.assertMoved(to, from, "totals");
         try (StreamsApp app = StreamsApp.start(from, "waves-returned")) {
             app.awaitTotals(sums);
@@ -207,7 +211,8 @@ class WavesIT {
     /** Kafka Streams does not leave its group. */
     private static void removeStreamsMembers(String kafka) {
         try (Admin admin = Fill.admin(kafka)) {
-            Fill.get(admin.removeMembersFromConsumerGroup("totals", new RemoveMembersFromConsumerGroupOptions()).all());
+            Fill.get(admin.removeMembersFromConsumerGroup("totals", new RemoveMembersFromConsumerGroupOptions())
+                    .all());
         }
     }
 
@@ -216,7 +221,8 @@ class WavesIT {
         String topic = "waves-clicks";
         Fill.create(from, topic, 2, Map.of("retention.ms", "86400000"));
         Fill.batches(from, topic, 2, 3);
-        KafkaConsumer<byte[], byte[]> consumer = Reading.consumer(from, Map.of("group.id", "waves-legacy", "auto.offset.reset", "earliest"));
+        KafkaConsumer<byte[], byte[]> consumer =
+                Reading.consumer(from, Map.of("group.id", "waves-legacy", "auto.offset.reset", "earliest"));
         consumer.subscribe(List.of(topic));
         started(new Worker(
                 "waves-legacy",
@@ -227,7 +233,8 @@ class WavesIT {
                 consumer::close));
         begin(topic);
 
-        assertThat(move.run("--finish", "--two-way").finished().json().get("stayingGroups")).isEqualTo(List.of("waves-legacy"));
+        assertThat(move.run("--finish", "--two-way").finished().json().get("stayingGroups"))
+                .isEqualTo(List.of("waves-legacy"));
         SteadyLoad load = started(new SteadyLoad(ClientProperties.of("bootstrap.servers", to), topic, 2, 100));
         int before = billed.size();
         follower.await(() -> assertThat(billed).hasSizeGreaterThan(before + 200));

@@ -230,7 +230,9 @@ public final class MirrorConfigReader {
         for (String entry : entries(text(MirrorKey.START_OFFSETS))) {
             List<String> fields = List.of(entry.split(":", -1));
             if (fields.size() > 1 && fields.stream().skip(1).allMatch(field -> field.matches("[0-9]{1,18}"))) {
-                offsets.put(fields.getFirst(), fields.stream().skip(1).map(Long::valueOf).toList());
+                offsets.put(
+                        fields.getFirst(),
+                        fields.stream().skip(1).map(Long::valueOf).toList());
             } else {
                 problem(MirrorKey.START_OFFSETS, "must have entries such as orders:100:250, not \"" + entry + "\"");
             }

@@ -67,7 +67,8 @@ record Abandonment(MoveContext move) {
     /** A continued topic returns to its receipt, with the records that were copied since. */
     private void end(String name) {
         StoredMove stored = move.stored();
-        boolean continued = stored.resumed().containsKey(name) && stored.opposite().isIn(name, Stage.FINISHED);
+        boolean continued =
+                stored.resumed().containsKey(name) && stored.opposite().isIn(name, Stage.FINISHED);
         List<Long> ends = stored.topics().get(name).written().ends();
         stored.setStage(List.of(name), continued ? Stage.RETURNED : Stage.ABANDONED);
         if (continued && !ends.isEmpty()) {

@@ -122,10 +122,12 @@ record Acceptance(MoveContext move, SourceReader source) {
         refusals.addAll(there.denials(names, false));
         refusals.addAll(back.differences(finished));
         if (twoWay) {
-            refusals.addAll(back.denials(Stream.of(names, finished, stored.topicsIn(Stage.COPYING))
-                    .flatMap(List::stream)
-                    .filter(move::isInScope)
-                    .toList(), true));
+            refusals.addAll(back.denials(
+                    Stream.of(names, finished, stored.topicsIn(Stage.COPYING))
+                            .flatMap(List::stream)
+                            .filter(move::isInScope)
+                            .toList(),
+                    true));
         }
         if (!refusals.isEmpty()) {
             return Optional.of(End.refused(names, refusals));
@@ -155,12 +157,13 @@ record Acceptance(MoveContext move, SourceReader source) {
         AclCopy.Mode aclMode = AclCopy.Mode.of(acls, request.has(Option.NO_ACLS), !names.isEmpty());
         GroupReader.Listing groups = source.observe(added);
         CopyStarts starts = CopyStarts.resolve(request.settings().startPosition(), move.source(), added, groups);
-        Plan plan = move.planner(request.has(Option.ACCEPT_MARKERS)).plan(added, starts.offsets(), groups, aclTopics, aclMode, true);
+        Plan plan = move.planner(request.has(Option.ACCEPT_MARKERS))
+                .plan(added, starts.offsets(), groups, aclTopics, aclMode, true);
         plan.warnings().addAll(starts.warnings());
         Applications applications = move.applications(groups);
         plan.refusals()
-                .addAll(applications
-                        .split(names, move.staying(selection.excluded().or(stored.topics()::containsKey))));
+                .addAll(applications.split(
+                        names, move.staying(selection.excluded().or(stored.topics()::containsKey))));
         move.show(plan, applications);
         move.warn(stored.topicsIn(Stage.COPYING).stream()
                 .filter(selected.negate())

@@ -39,7 +39,9 @@ final class CommonOffsets {
         StoredMove stored = move.stored();
         String name = partition.topic();
         if (!stored.isCopiedBack(name)) {
-            List<Long> ends = stored.isIn(name, Stage.FINISHED) ? stored.topics().get(name).finishedEnds() : List.of();
+            List<Long> ends = stored.isIn(name, Stage.FINISHED)
+                    ? stored.topics().get(name).finishedEnds()
+                    : List.of();
             return OptionalLong.of(ends.isEmpty() ? wanted : CopyStarts.of(Map.of(name, ends), partition));
         }
         long begun = CopyStarts.of(stored.opposite().fetchStarts(), partition);

@@ -37,8 +37,7 @@ record Confirmation(MoveContext move, SourceReader source) {
         List<Finding> failures = new ArrayList<>(confirm(handedOver, groups, earlier, forces));
         if (failures.isEmpty()
                 && source.topics().stream()
-                        .anyMatch(name ->
-                                move.isInScope(name) && !move.stored().knows(name))) {
+                        .anyMatch(name -> move.isInScope(name) && !move.stored().knows(name))) {
             return Optional.empty();
         }
         Leftovers leftovers = new Leftovers(move, source);
@@ -64,7 +63,11 @@ record Confirmation(MoveContext move, SourceReader source) {
             }
         }
         if (failures.isEmpty() && finished.isEmpty() && !move.request().movesOnlyGroups()) {
-            failures.add(Code.NO_TOPIC.of(null, move.stored().isBack() ? "no finished topic matches --topics" : "no topic of the move matches --topics"));
+            failures.add(Code.NO_TOPIC.of(
+                    null,
+                    move.stored().isBack()
+                            ? "no finished topic matches --topics"
+                            : "no topic of the move matches --topics"));
         }
         return Optional.of(failures.isEmpty() ? End.of(State.FINISHED, finished) : End.failed(failures));
     }
@@ -129,7 +132,8 @@ record Confirmation(MoveContext move, SourceReader source) {
                 lack.topic(),
                 lack.text() + usedBy(LateRecords.changedGroups(receipt, onSource), "source")
                         + usedBy(LateRecords.changedGroups(receipt, onTarget), "target")
-                        + ". Stop the producers on the source. " + finish + " copies those records as long as no application has used the target's topic."
+                        + ". Stop the producers on the source. " + finish
+                        + " copies those records as long as no application has used the target's topic."
                         + " Otherwise send them there yourself, and repeat the command with " + finish + " --force");
     }
 

@@ -40,8 +40,12 @@ import org.apache.kafka.common.protocol.ApiKeys;
  * what its own retention would delete.
  */
 record Continuation(MoveContext move) {
-    private static final List<AclOperation> TOPIC_RIGHTS =
-            List.of(AclOperation.READ, AclOperation.WRITE, AclOperation.DESCRIBE_CONFIGS, AclOperation.ALTER_CONFIGS, AclOperation.DELETE);
+    private static final List<AclOperation> TOPIC_RIGHTS = List.of(
+            AclOperation.READ,
+            AclOperation.WRITE,
+            AclOperation.DESCRIBE_CONFIGS,
+            AclOperation.ALTER_CONFIGS,
+            AclOperation.DELETE);
     private static final int DELETE_MS = 30_000;
 
     /** The rest of a tombstone's life is left to the copy. */
@@ -62,18 +66,24 @@ record Continuation(MoveContext move) {
         List<String> needs = new ArrayList<>();
         List<MetadataResponseTopic> described = topics.isEmpty()
                 ? List.of()
-                : List.copyOf(side.wire().call(side.anyBroker(), MetadataCalls.withOperations(topics)).topics());
+                : List.copyOf(side.wire()
+                        .call(side.anyBroker(), MetadataCalls.withOperations(topics))
+                        .topics());
         for (AclOperation right : TOPIC_RIGHTS) {
             List<String> denied = described.stream()
                     .filter(topic -> !TargetClient.allows(topic.topicAuthorizedOperations(), right))
                     .map(MetadataResponseTopic::name)
                     .toList();
             if (!denied.isEmpty()) {
-                needs.add(right + " on " + (denied.size() == topics.size() ? "the topics" : Printable.list(denied, Printable::of, 5)));
+                needs.add(right + " on "
+                        + (denied.size() == topics.size() ? "the topics" : Printable.list(denied, Printable::of, 5)));
             }
         }
         int onCluster = side.wire().call(side.anyBroker(), MetadataCalls.clusterOperations());
-        if (markers && (!side.supports(ApiKeys.WRITE_TXN_MARKERS) || Stream.of(AclOperation.ALTER, AclOperation.CLUSTER_ACTION).noneMatch(right -> TargetClient.allows(onCluster, right)))) {
+        if (markers
+                && (!side.supports(ApiKeys.WRITE_TXN_MARKERS)
+                        || Stream.of(AclOperation.ALTER, AclOperation.CLUSTER_ACTION)
+                                .noneMatch(right -> TargetClient.allows(onCluster, right)))) {
             needs.add("for markers, ALTER on the cluster, or CLUSTER_ACTION before Kafka 3.8");
         }
         return needs;
@@ -83,7 +93,8 @@ record Continuation(MoveContext move) {
     List<String> candidates() {
         StoredMove stored = move.stored();
         return stored.opposite().topicsIn(Stage.FINISHED).stream()
-                .filter(name -> move.isInScope(name) && (!stored.topics().containsKey(name) || stored.isIn(name, Stage.RETURNED)))
+                .filter(name -> move.isInScope(name)
+                        && (!stored.topics().containsKey(name) || stored.isIn(name, Stage.RETURNED)))
                 .toList();
     }
 
@@ -102,14 +113,16 @@ record Continuation(MoveContext move) {
         if (!needs.isEmpty()) {
             refusals.add(Code.TARGET_DENIES.of(
                     null,
-                    "the copy to " + target.cluster().servers() + " needs " + String.join("; ", needs) + ". Rights are those of the principal of "
-                            + target.configOption()));
+                    "the copy to " + target.cluster().servers() + " needs " + String.join("; ", needs)
+                            + ". Rights are those of the principal of " + target.configOption()));
         }
         if (!move.request().has(Option.NO_ACLS) && new AclCopy(move.source(), target).leaks(names)) {
             refusals.add(Code.ACLS_MISSING.of(
                     null,
-                    "clients that " + move.source().cluster().servers() + " keeps from the topics could read their new records on "
-                            + target.cluster().servers() + ". Give that cluster the same ACLs, or accept it with --no-acls"));
+                    "clients that " + move.source().cluster().servers()
+                            + " keeps from the topics could read their new records on "
+                            + target.cluster().servers()
+                            + ". Give that cluster the same ACLs, or accept it with --no-acls"));
         }
         return refusals;
     }
@@ -122,7 +135,9 @@ record Continuation(MoveContext move) {
         MoveContext before = move.reversed();
         List<Finding> refusals = new ArrayList<>(Leftovers.lostOnTarget(before, names).stream()
                 .map(lost -> Code.NO_TOPIC.of(
-                        lost.topic(), "the topic has been deleted, or has lost records, on " + move.source().cluster().servers()))
+                        lost.topic(),
+                        "the topic has been deleted, or has lost records, on "
+                                + move.source().cluster().servers()))
                 .toList());
         ClusterMetadata metadata = move.target().existing(names);
         Map<String, List<Long>> ends = move.target().offsets(metadata, OffsetQuery.HIGH_WATERMARK);
@@ -130,14 +145,19 @@ record Continuation(MoveContext move) {
             StoredMove.Topic finished = before.stored().topics().get(name);
             String where = move.target().cluster().servers();
             if (!ends.containsKey(name)
-                    || Written.differ(finished.written().sourceId(), metadata.topics().get(name).topicId())
+                    || Written.differ(
+                            finished.written().sourceId(),
+                            metadata.topics().get(name).topicId())
                     || Leftovers.excess(ends.get(name), finished.finishedEnds()) > 0) {
-                refusals.add(Code.NO_TOPIC.of(name, "the topic that was left on " + where + " has been deleted, or has lost records"));
+                refusals.add(Code.NO_TOPIC.of(
+                        name, "the topic that was left on " + where + " has been deleted, or has lost records"));
             } else if (Leftovers.excess(finished.finishedEnds(), ends.get(name)) > 0) {
                 refusals.add(Code.SOURCE_CHANGED.of(
                         name,
-                        "a producer has written to " + where + " after the topic had left it, so the offsets of the two clusters differ, and Kafka"
-                                + " cannot remove those records. If nobody has used the other cluster yet, " + before.finishOption() + " copies them"));
+                        "a producer has written to " + where
+                                + " after the topic had left it, so the offsets of the two clusters differ, and Kafka"
+                                + " cannot remove those records. If nobody has used the other cluster yet, "
+                                + before.finishOption() + " copies them"));
             }
         }
         return refusals;
@@ -147,7 +167,8 @@ record Continuation(MoveContext move) {
     void prepare() {
         StoredMove stored = move.stored();
         List<String> fresh = stored.topicsIn(Stage.COPYING).stream()
-                .filter(name -> stored.resumed().containsKey(name) && stored.resumed().get(name).retention() == null)
+                .filter(name -> stored.resumed().containsKey(name)
+                        && stored.resumed().get(name).retention() == null)
                 .toList();
         if (fresh.isEmpty()) {
             return;
@@ -160,14 +181,27 @@ record Continuation(MoveContext move) {
         Map<String, List<Long>> ends = move.source().offsets(metadata, OffsetQuery.HIGH_WATERMARK);
         for (String name : fresh) {
             move.relay().forget(name);
-            losses(onSource.get(name), starts.getOrDefault(name, List.of()), ends.getOrDefault(name, List.of())).forEach(move::lose);
+            losses(onSource.get(name), starts.getOrDefault(name, List.of()), ends.getOrDefault(name, List.of()))
+                    .forEach(move::lose);
             // A directory of format 10 has no IDs.
-            stored.topics().compute(name, (same, topic) -> topic.written().targetId().equals(Uuid.ZERO_UUID) && ids.containsKey(name)
-                    ? topic.with(new Written(Uuid.ZERO_UUID, ids.get(name).topicId(), topic.written().ends()))
-                    : topic);
+            stored.topics()
+                    .compute(
+                            name,
+                            (same, topic) -> topic.written().targetId().equals(Uuid.ZERO_UUID) && ids.containsKey(name)
+                                    ? topic.with(new Written(
+                                            Uuid.ZERO_UUID,
+                                            ids.get(name).topicId(),
+                                            topic.written().ends()))
+                                    : topic);
             SourceTopic own = onTarget.get(name);
-            stored.resumed().compute(name, (same, before) -> new Resumption(
-                    before.ends(), new Retention(own.limit(TopicConfig.RETENTION_MS_CONFIG), own.limit(TopicConfig.RETENTION_BYTES_CONFIG))));
+            stored.resumed()
+                    .compute(
+                            name,
+                            (same, before) -> new Resumption(
+                                    before.ends(),
+                                    new Retention(
+                                            own.limit(TopicConfig.RETENTION_MS_CONFIG),
+                                            own.limit(TopicConfig.RETENTION_BYTES_CONFIG))));
         }
         move.store();
     }
@@ -178,7 +212,13 @@ record Continuation(MoveContext move) {
         side.wire()
                 .call(side.anyBroker(), ConfigCalls.describe(ConfigCalls.TOPIC, names, null))
                 .forEach((name, configs) -> topics.put(
-                        name, new SourceTopic(name, 0, configs.ok() ? ConfigEntry.values(configs.value()) : Map.of(), Set.of(), List.of())));
+                        name,
+                        new SourceTopic(
+                                name,
+                                0,
+                                configs.ok() ? ConfigEntry.values(configs.value()) : Map.of(),
+                                Set.of(),
+                                List.of())));
         return topics;
     }
 
@@ -189,7 +229,8 @@ record Continuation(MoveContext move) {
         List<Finding> losses = new ArrayList<>();
         if (topic.hasPolicy("compact")
                 && Leftovers.excess(common.ends(), ends) > 0
-                && Pauses.wallMs() - common.atMs() > TOMBSTONE_SHARE * topic.number(TopicConfig.DELETE_RETENTION_MS_CONFIG)) {
+                && Pauses.wallMs() - common.atMs()
+                        > TOMBSTONE_SHARE * topic.number(TopicConfig.DELETE_RETENTION_MS_CONFIG)) {
             losses.add(new Finding(
                     StatusCode.COMPACTION_GAP.name(),
                     topic.name(),
@@ -198,8 +239,13 @@ record Continuation(MoveContext move) {
                     Fix.NONE));
         }
         if (Leftovers.excess(common.ends(), starts) > 0
-                && before.groups().values().stream().anyMatch(group -> !group.switched() && group.joined().contains(topic.name()))) {
-            losses.add(new Finding(StatusCode.RETENTION_GAP.name(), topic.name(), "the source has deleted records that the groups on the target have not read", Fix.NONE));
+                && before.groups().values().stream()
+                        .anyMatch(group -> !group.switched() && group.joined().contains(topic.name()))) {
+            losses.add(new Finding(
+                    StatusCode.RETENTION_GAP.name(),
+                    topic.name(),
+                    "the source has deleted records that the groups on the target have not read",
+                    Fix.NONE));
         }
         return losses;
     }
@@ -209,7 +255,8 @@ record Continuation(MoveContext move) {
         List<Finding> failures = new ArrayList<>();
         Map<String, Relay.Topic> topics = move.relay().topics();
         List<String> names = move.stored().topicsIn(Stage.COPYING).stream()
-                .filter(name -> move.stored().resumed().containsKey(name) && topics.getOrDefault(name, Relay.Topic.ABSENT).isSteady())
+                .filter(name -> move.stored().resumed().containsKey(name)
+                        && topics.getOrDefault(name, Relay.Topic.ABSENT).isSteady())
                 .toList();
         if (names.isEmpty()) {
             return failures;
@@ -221,9 +268,12 @@ record Continuation(MoveContext move) {
             Map<TopicPartition, Integer> leaders = Offsets.leaders(one);
             expired(name, topics.get(name), one).forEach((partition, offset) -> {
                 if (offset > starts.getOrDefault(partition, Long.MAX_VALUE)) {
-                    Result<Void> result = move.target().wire().call(leaders.get(partition), LogCalls.deleteRecords(partition, offset, DELETE_MS));
+                    Result<Void> result = move.target()
+                            .wire()
+                            .call(leaders.get(partition), LogCalls.deleteRecords(partition, offset, DELETE_MS));
                     if (!result.ok()) {
-                        failures.add(Code.ERROR.of(name, "the target does not delete its expired records: " + result.reason()));
+                        failures.add(Code.ERROR.of(
+                                name, "the target does not delete its expired records: " + result.reason()));
                     }
                 }
             });
@@ -236,18 +286,23 @@ record Continuation(MoveContext move) {
         Retention retention = move.stored().resumed().get(name).retention();
         Map<TopicPartition, Long> firstKept = retention.ms() < 0
                 ? Map.of()
-                : new Offsets(move.target().wire()).list(metadata, OffsetQuery.committed(Math.max(0, Pauses.wallMs() - retention.ms())));
+                : new Offsets(move.target().wire())
+                        .list(metadata, OffsetQuery.committed(Math.max(0, Pauses.wallMs() - retention.ms())));
         double bytesPerOffset = move.stored().topics().get(name).bytesPerOffset();
         Map<TopicPartition, Long> expired = new HashMap<>();
         for (MirrorPartitionDescription fetched : topic.fetched()) {
             TopicPartition partition = new TopicPartition(name, fetched.partition());
             long end = topic.confirmedOffset(fetched.partition());
             long byTime = firstKept.getOrDefault(partition, 0L);
-            long bySize = retention.bytes() < 0 ? 0 : end - Math.round(SIZE_MARGIN * (retention.bytes() / bytesPerOffset));
+            long bySize =
+                    retention.bytes() < 0 ? 0 : end - Math.round(SIZE_MARGIN * (retention.bytes() / bytesPerOffset));
             expired.put(
                     partition,
                     Collections.min(List.of(
-                            Math.max(byTime < 0 ? end : byTime, bySize), end, fetched.sourceStartOffset(), fetched.destinationStartOffset())));
+                            Math.max(byTime < 0 ? end : byTime, bySize),
+                            end,
+                            fetched.sourceStartOffset(),
+                            fetched.destinationStartOffset())));
         }
         return expired;
     }

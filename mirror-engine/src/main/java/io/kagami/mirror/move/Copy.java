@@ -85,7 +85,8 @@ final class Copy {
      * @param hasGroups for the same, whether any group moves by itself
      * @param eagerly whether a finish waits for the source's silence
      */
-    Optional<Copied> read(boolean eagerly, Function<List<String>, Set<String>> topicsOfGroups, Predicate<List<String>> hasGroups) {
+    Optional<Copied> read(
+            boolean eagerly, Function<List<String>, Set<String>> topicsOfGroups, Predicate<List<String>> hasGroups) {
         Predicate<String> selected = stored.joins();
         source.refresh(selected.or(stored::knows), eagerly);
         new Continuation(move).prepare();
@@ -169,7 +170,10 @@ final class Copy {
         due.stream()
                 .collect(Collectors.groupingBy(stored.resumed()::containsKey))
                 .forEach((resumed, names) -> admission.join(
-                        names, move.source().existing(names), source.readGroups(), resumed || move.request().has(Option.ACCEPT_MARKERS)));
+                        names,
+                        move.source().existing(names),
+                        source.readGroups(),
+                        resumed || move.request().has(Option.ACCEPT_MARKERS)));
         Map<String, Relay.Topic> topics = new TreeMap<>();
         open.forEach(name -> topics.put(name, all.getOrDefault(name, Relay.Topic.ABSENT)));
         return topics;

@@ -39,20 +39,31 @@ record CopyStarts(Map<String, List<Long>> offsets, List<Finding> warnings) {
         }
         Map<String, List<Long>> stable = source.offsets(metadata, OffsetQuery.LAST_STABLE);
         Map<String, List<Long>> first = source.offsets(metadata, OffsetQuery.LOG_START);
-        Map<String, List<Long>> found = position.isLatest() ? stable : source.offsets(metadata, OffsetQuery.committed(position.timestamp()));
+        Map<String, List<Long>> found =
+                position.isLatest() ? stable : source.offsets(metadata, OffsetQuery.committed(position.timestamp()));
         Map<String, Result<List<ConfigEntry>>> policies = source.wire()
-                .call(source.anyBroker(), ConfigCalls.describe(
-                        ConfigCalls.TOPIC, List.copyOf(metadata.topics().keySet()), List.of(TopicConfig.CLEANUP_POLICY_CONFIG)));
+                .call(
+                        source.anyBroker(),
+                        ConfigCalls.describe(
+                                ConfigCalls.TOPIC,
+                                List.copyOf(metadata.topics().keySet()),
+                                List.of(TopicConfig.CLEANUP_POLICY_CONFIG)));
         policies.forEach((name, policy) -> {
             // The survey refuses a topic whose configs it cannot read.
-            if (!policy.ok() || ConfigEntry.values(policy.value()).getOrDefault(TopicConfig.CLEANUP_POLICY_CONFIG, "").contains("compact")) {
-                starts.warnings.add(Code.START_POSITION.of(name, "the topic is compacted, so it is copied whole, with all its keys"));
+            if (!policy.ok()
+                    || ConfigEntry.values(policy.value())
+                            .getOrDefault(TopicConfig.CLEANUP_POLICY_CONFIG, "")
+                            .contains("compact")) {
+                starts.warnings.add(Code.START_POSITION.of(
+                        name, "the topic is compacted, so it is copied whole, with all its keys"));
             } else {
                 starts.add(
                         name,
                         IntStream.range(0, first.get(name).size())
                                 .mapToObj(number -> LeftOut.resolve(
-                                        first.get(name).get(number), stable.get(name).get(number), found.get(name).get(number)))
+                                        first.get(name).get(number),
+                                        stable.get(name).get(number),
+                                        found.get(name).get(number)))
                                 .toList(),
                         groups.within(List.of(name)));
             }
@@ -89,7 +100,8 @@ record CopyStarts(Map<String, List<Long>> offsets, List<Finding> warnings) {
                     "the start position leaves out " + count + " offsets, which stay only on the source"
                             + (behind.isEmpty()
                                     ? ""
-                                    : ". The copy begins earlier for the groups " + Printable.list(behind, Printable::of, 10)
+                                    : ". The copy begins earlier for the groups "
+                                            + Printable.list(behind, Printable::of, 10)
                                             + ", which have yet to read those records")));
         }
     }
@@ -100,10 +112,11 @@ record CopyStarts(Map<String, List<Long>> offsets, List<Finding> warnings) {
                 .filter(partition -> offsets.get(partition) < of(starts, partition))
                 .map(TopicPartition::topic)
                 .min(Comparator.naturalOrder())
-                .map(topic -> Code.START_POSITION.of(
-                        topic,
-                        "the group " + Printable.of(group)
-                                + " has yet to read records that the start position has left out. Let it read them on the source, or raise its offsets there"));
+                .map(
+                        topic -> Code.START_POSITION.of(
+                                topic,
+                                "the group " + Printable.of(group)
+                                        + " has yet to read records that the start position has left out. Let it read them on the source, or raise its offsets there"));
     }
 
     /** 0 for a partition that is copied whole. */

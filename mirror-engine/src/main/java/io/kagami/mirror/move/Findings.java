@@ -125,7 +125,11 @@ final class Findings {
             case NONE, FORCE, ROLL_BACK_GROUP, END_COPY_BACK -> finding.fix();
         };
         return new Finding(
-                finding.code(), finding.topic(), finding.group(), "on the way back, where the target is the old cluster: " + finding.text(), fix);
+                finding.code(),
+                finding.topic(),
+                finding.group(),
+                "on the way back, where the target is the old cluster: " + finding.text(),
+                fix);
     }
 
     static boolean isOfTarget(Notice failure) {

@@ -16,7 +16,6 @@ import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.use.StreamsTopics;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -141,7 +140,8 @@ final class Finish {
                     "an exactly-once application may also use " + Printable.list(unknown, Printable::of, 20)
                             + ", which would stay on the source. To let the move find out, allow READ on the topic "
                             + InternalRecords.OFFSETS_TOPIC
-                            + " to the principal of " + move.source().configOption() + ". If none does, name them in --exclude"));
+                            + " to the principal of " + move.source().configOption()
+                            + ". If none does, name them in --exclude"));
         }
         return refusals;
     }
@@ -161,7 +161,8 @@ final class Finish {
     /** The operator must accept that records are missing. Kafka Streams deletes those of a repartition topic when it has processed them. */
     static List<Finding> gaps(StoredMove stored, List<String> topics) {
         return stored.losses(topics).stream()
-                .filter(loss -> loss.is(StatusCode.COMPACTION_GAP) || (loss.is(StatusCode.RETENTION_GAP) && !StreamsTopics.isRepartition(loss.topic())))
+                .filter(loss -> loss.is(StatusCode.COMPACTION_GAP)
+                        || (loss.is(StatusCode.RETENTION_GAP) && !StreamsTopics.isRepartition(loss.topic())))
                 .map(loss -> new Finding(
                         loss.code(), loss.topic(), loss.text() + ". The topic can finish nevertheless", Fix.FORCE))
                 .toList();

@@ -29,8 +29,11 @@ record GroupCopy(MoveContext move, String name, boolean share) {
             return;
         }
         require(groups.commit(name, true, withUnstarted(offsets, place.target())));
-        Map<TopicPartition, Long> advanced =
-                new ShareAcknowledgements(move, name).copy(offsets.keySet().stream().filter(partition -> offsets.get(partition).equals(place.source().get(partition))).collect(Collectors.toSet()));
+        Map<TopicPartition, Long> advanced = new ShareAcknowledgements(move, name)
+                .copy(offsets.keySet().stream()
+                        .filter(partition ->
+                                offsets.get(partition).equals(place.source().get(partition)))
+                        .collect(Collectors.toSet()));
         if (!advanced.isEmpty()) {
             require(groups.commit(name, true, advanced));
         }
@@ -43,7 +46,8 @@ record GroupCopy(MoveContext move, String name, boolean share) {
     }
 
     /** Kafka would start a share group at the end of a partition for which it has no offset. */
-    private Map<TopicPartition, Long> withUnstarted(Map<TopicPartition, Long> started, Map<TopicPartition, Long> found) {
+    private Map<TopicPartition, Long> withUnstarted(
+            Map<TopicPartition, Long> started, Map<TopicPartition, Long> found) {
         Map<TopicPartition, Long> offsets = new HashMap<>(started);
         Set<String> topics =
                 offsets.keySet().stream().map(TopicPartition::topic).collect(Collectors.toSet());

@@ -40,7 +40,12 @@ final class GroupSwitch {
      * @param running the groups that still use the source
      * @param delays why stopped groups cannot move yet
      */
-    record Readiness(Set<String> groups, Map<String, GroupPlace> due, List<Finding> refusals, List<String> running, List<Finding> delays) {
+    record Readiness(
+            Set<String> groups,
+            Map<String, GroupPlace> due,
+            List<Finding> refusals,
+            List<String> running,
+            List<Finding> delays) {
         static final Readiness READY = new Readiness(Set.of(), Map.of(), List.of(), List.of(), List.of());
 
         boolean isReady() {
@@ -98,8 +103,11 @@ final class GroupSwitch {
         if (source.watch().groups() != null) {
             source.watch().groups().groups().forEach((name, group) -> {
                 boolean writer = !Collections.disjoint(writes.getOrDefault(name, List.of()), finishing);
-                // A handover sets only the offsets in its own topics, and takes those that the group has left on the target for a trial.
-                boolean continued = group.topics().stream().anyMatch(topic -> stored.resumed().containsKey(topic) || stored.opposite().topics().containsKey(topic));
+                // A handover sets only the offsets in its own topics, and takes those that the group has left on the
+                // target for a trial.
+                boolean continued = group.topics().stream()
+                        .anyMatch(topic -> stored.resumed().containsKey(topic)
+                                || stored.opposite().topics().containsKey(topic));
                 if (twoWay ? writer : continued && (writer || !Collections.disjoint(group.topics(), finishing))) {
                     groups.add(name);
                 }
@@ -110,7 +118,8 @@ final class GroupSwitch {
 
     /** With {@code --two-way}, the other groups of these topics. Each moves if it has stopped and nothing refuses it, and otherwise stays. */
     Set<String> optional(Collection<String> finishing) {
-        Set<String> groups = new TreeSet<>(twoWay ? source.watch().groups().within(finishing).keySet() : Set.of());
+        Set<String> groups =
+                new TreeSet<>(twoWay ? source.watch().groups().within(finishing).keySet() : Set.of());
         groups.removeAll(required(finishing));
         return groups;
     }
@@ -130,7 +139,9 @@ final class GroupSwitch {
         applications.all().stream()
                 .filter(application -> application.group() != null)
                 .forEach(application -> writes.put(application.group(), List.copyOf(application.writes())));
-        optional(finishing).stream().filter(name -> refusals(name, copied, stays).isEmpty()).forEach(movable::add);
+        optional(finishing).stream()
+                .filter(name -> refusals(name, copied, stays).isEmpty())
+                .forEach(movable::add);
         return required(finishing).stream()
                 .filter(name -> move.request().groups().contains(name) || !hasSwitched(name))
                 .flatMap(name -> refusals(name, copied, stays).stream())
@@ -148,25 +159,34 @@ final class GroupSwitch {
                 .filter(topic -> !copied.contains(topic) && !move.isExcluded(topic))
                 .sorted()
                 .toList();
-        List<String> written = writes.getOrDefault(name, List.of()).stream().filter(stays).toList();
+        List<String> written =
+                writes.getOrDefault(name, List.of()).stream().filter(stays).toList();
         if (group.topics().stream().noneMatch(stored::knows)) {
             return stored.groups().containsKey(name)
                     ? List.of()
-                    : List.of(Code.NO_GROUP.of(null, named + " has neither offsets nor members in the source's topics of this move. Check --groups"));
+                    : List.of(
+                            Code.NO_GROUP.of(
+                                    null,
+                                    named
+                                            + " has neither offsets nor members in the source's topics of this move. Check --groups"));
         } else if (!Relay.canExclude(name)) {
             return List.of(Code.ERROR.of(null, named + " has too long a name to move by itself"));
         } else if (!written.isEmpty()) {
-            return List.of(Code.APPLICATION_SPLIT.of(
-                    null,
-                    "the application of " + named + " writes to " + Printable.list(written, Printable::of, 20)
-                            + ", and nobody may write to the target's topic before it has finished. Add those to --topics"));
+            return List.of(
+                    Code.APPLICATION_SPLIT.of(
+                            null,
+                            "the application of " + named + " writes to " + Printable.list(written, Printable::of, 20)
+                                    + ", and nobody may write to the target's topic before it has finished. Add those to --topics"));
         }
         return missing.isEmpty()
                 ? List.of()
                 : List.of(Code.APPLICATION_SPLIT.of(
                         null,
-                        named + " also reads " + Printable.list(missing, Printable::of, 20) + ", which nothing copies to the target. "
-                                + (missing.stream().allMatch(stored::knows) ? "Add those to --topics, or finish them with --two-way" : "Add those to the move")
+                        named + " also reads " + Printable.list(missing, Printable::of, 20)
+                                + ", which nothing copies to the target. "
+                                + (missing.stream().allMatch(stored::knows)
+                                        ? "Add those to --topics, or finish them with --two-way"
+                                        : "Add those to the move")
                                 + ", or name them in --exclude if it does not need them"));
     }
 
@@ -233,9 +253,13 @@ final class GroupSwitch {
             delays.add(Code.NO_PROGRESS.of(null, "the source's groups have not been read for long enough"));
         }
         CommonOffsets common = new CommonOffsets(move);
-        due.forEach((name, place) -> common.limit(place.source()).ifPresentOrElse(
-                offsets -> given.put(name, offsets),
-                () -> delays.add(Code.NO_PROGRESS.of(null, "the copy to the source has not confirmed what the group " + Printable.of(name) + " has read"))));
+        due.forEach((name, place) -> common.limit(place.source())
+                .ifPresentOrElse(
+                        offsets -> given.put(name, offsets),
+                        () -> delays.add(Code.NO_PROGRESS.of(
+                                null,
+                                "the copy to the source has not confirmed what the group " + Printable.of(name)
+                                        + " has read"))));
         SortedSet<String> early = topicsOf(
                 due.keySet().stream().filter(name -> !due.get(name).switched()).toList());
         early.removeIf(name -> !read.contains(name) || finishing.contains(name));
@@ -253,7 +277,9 @@ final class GroupSwitch {
     /** An optional group does not wait for a further topic's copy. */
     private boolean isReadable(String group, Collection<String> finishing) {
         return topicsOf(List.of(group)).stream()
-                .allMatch(name -> finishing.contains(name) || !stored.isIn(name, Stage.COPYING) || stored.topics().get(name).read());
+                .allMatch(name -> finishing.contains(name)
+                        || !stored.isIn(name, Stage.COPYING)
+                        || stored.topics().get(name).read());
     }
 
     private void store(String name) {
@@ -307,15 +333,19 @@ final class GroupSwitch {
     boolean set(Readiness readiness) {
         moved = readiness.groups();
         readiness.due().forEach((name, place) -> {
-            boolean keeps = place.verdict() == GroupPlace.Verdict.ON_BOTH || place.verdict() == GroupPlace.Verdict.NEVER_LEFT;
+            boolean keeps =
+                    place.verdict() == GroupPlace.Verdict.ON_BOTH || place.verdict() == GroupPlace.Verdict.NEVER_LEFT;
             move.changeGroup(name, group -> group.leaving(place.source(), keeps ? Map.of() : place.target()));
             if (!keeps && !place.source().isEmpty()) {
                 boolean share = source.watch().groups().get(name).share();
                 new GroupCopy(move, name, share).set(place, given.get(name));
                 if (!given.get(name).equals(place.source())) {
-                    move.warn(List.of(Code.OFFSETS_DIFFER.of(
-                            null,
-                            "the group " + Printable.of(name) + " has read records that only the source has, so it continues where the two clusters part")));
+                    move.warn(
+                            List.of(
+                                    Code.OFFSETS_DIFFER.of(
+                                            null,
+                                            "the group " + Printable.of(name)
+                                                    + " has read records that only the source has, so it continues where the two clusters part")));
                 }
             }
         });

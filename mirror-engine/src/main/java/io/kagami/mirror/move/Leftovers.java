@@ -35,7 +35,9 @@ record Leftovers(MoveContext move, SourceReader source) {
     /** Those up to which both clusters have the same records. */
     List<Long> commonEnds(Receipt receipt) {
         StoredMove.Topic topic = move.stored().topics().get(receipt.topic());
-        return topic.stage() == Stage.FINISHED && !topic.finishedEnds().isEmpty() ? topic.finishedEnds() : receipt.endOffsets();
+        return topic.stage() == Stage.FINISHED && !topic.finishedEnds().isEmpty()
+                ? topic.finishedEnds()
+                : receipt.endOffsets();
     }
 
     /** A cluster without topic IDs shows it only by a shorter log. */
@@ -70,7 +72,9 @@ record Leftovers(MoveContext move, SourceReader source) {
             boolean accepted = topic.losses().containsKey(Code.SOURCE_CHANGED.name());
             if (late > (accepted ? topic.lateOffsets() : 0)) {
                 found.add(Code.SOURCE_CHANGED.of(
-                        name, lack(name, late).text() + ". Stop its producers on the source, and repeat " + move.finishOption()));
+                        name,
+                        lack(name, late).text() + ". Stop its producers on the source, and repeat "
+                                + move.finishOption()));
             }
         }
         return found;
@@ -82,7 +86,8 @@ record Leftovers(MoveContext move, SourceReader source) {
         Set<String> known = finished.stream()
                 .filter(name -> !stored.topics().get(name).finishedEnds().isEmpty())
                 .collect(Collectors.toSet());
-        Set<String> oneWay = known.stream().filter(name -> !stored.isCopiedBack(name)).collect(Collectors.toSet());
+        Set<String> oneWay =
+                known.stream().filter(name -> !stored.isCopiedBack(name)).collect(Collectors.toSet());
         Set<String> copied = stored.copiedTopics();
         List<Finding> found = new ArrayList<>();
         source.watch().groups().groups().forEach((name, group) -> {

@@ -56,7 +56,10 @@ public final class Move implements Mover {
                     request.changesNothing() ? MoveDirectory.scratch() : MoveDirectory.lock(request.dir())) {
                 StoredMove stored = request.dir() == null ? new StoredMove() : MoveDirectory.read(request.dir());
                 process = new MoveProcess(
-                        directory, stored, new BufferNode(nodes, directory, stored, request, source, target, view), new BufferNode(nodes, directory, stored.opposite(), request, target, source, view));
+                        directory,
+                        stored,
+                        new BufferNode(nodes, directory, stored, request, source, target, view),
+                        new BufferNode(nodes, directory, stored.opposite(), request, target, source, view));
                 try {
                     return takeSteps(MoveContext.of(request, source, target, process, records, view), () -> false);
                 } finally {
@@ -98,16 +101,20 @@ public final class Move implements Mover {
     }
 
     private Outcome takeSteps(MoveContext move, BooleanSupplier cancelled) {
-        try (MoveProcess.Turn turn = move.turn()) {
+        try {
             End end = awaitEnd(move, cancelled);
             Outcome outcome = move.outcome(end);
             if (!outcome.receipts().isEmpty()) {
                 move.writeReceipt(end.errors());
-                if (outcome.receipts().stream().map(Receipt::topic).anyMatch(move.stored().resumed()::containsKey)) {
+                if (outcome.receipts().stream()
+                        .map(Receipt::topic)
+                        .anyMatch(move.stored().resumed()::containsKey)) {
                     move.reversed().writeReceipt(List.of());
                 }
             }
             return outcome;
+        } finally {
+            move.turn().close();
         }
     }
 

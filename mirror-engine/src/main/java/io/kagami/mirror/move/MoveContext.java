@@ -68,13 +68,21 @@ final class MoveContext {
     private PlanSummary summary;
 
     /** For the direction that the command is about. */
-    static MoveContext of(MoveRequest request, Side old, Side next, MoveProcess process, InternalRecords records, MoveView view) {
+    static MoveContext of(
+            MoveRequest request, Side old, Side next, MoveProcess process, InternalRecords records, MoveView view) {
         MoveContext forward = new MoveContext(request, old, next, process, process.newTurn(), false, records, view);
         return request.isBack() ? forward.reversed() : forward;
     }
 
     private MoveContext(
-            MoveRequest request, Side source, Side target, MoveProcess process, MoveProcess.Turn turn, boolean back, InternalRecords records, MoveView view) {
+            MoveRequest request,
+            Side source,
+            Side target,
+            MoveProcess process,
+            MoveProcess.Turn turn,
+            boolean back,
+            InternalRecords records,
+            MoveView view) {
         this.request = request;
         this.source = source;
         this.target = target;
@@ -85,7 +93,9 @@ final class MoveContext {
         this.node = process.node(back);
         this.records = records;
         this.view = view;
-        this.scope = request.movesOnlyGroups() ? name -> false : request.narrows() ? request.selection().filter() : name -> true;
+        this.scope = request.movesOnlyGroups()
+                ? name -> false
+                : request.narrows() ? request.selection().filter() : name -> true;
     }
 
     /** The same command in the opposite direction, with an outcome of its own. */
@@ -154,7 +164,11 @@ final class MoveContext {
 
     void show(Plan made, Applications applications) {
         plan = made;
-        summary = made.summary(applications.sets(made.forecast().topics().stream().map(SourceTopic::name).toList(), Applications.Application::topics), Continuation.needs(source, made.admitted(), true));
+        summary = made.summary(
+                applications.sets(
+                        made.forecast().topics().stream().map(SourceTopic::name).toList(),
+                        Applications.Application::topics),
+                Continuation.needs(source, made.admitted(), true));
         view.plan(summary, stored.topics().size());
         warnings.addAll(made.warnings());
     }
@@ -192,7 +206,10 @@ final class MoveContext {
 
     /** Whether the operator has said that the topic stays on the source. */
     boolean isExcluded(String topic) {
-        return request.selection().excluded().or(stored.forward().selection().excluded()).test(topic);
+        return request.selection()
+                .excluded()
+                .or(stored.forward().selection().excluded())
+                .test(topic);
     }
 
     List<String> finishedInScope() {
@@ -214,7 +231,9 @@ final class MoveContext {
     void requireKnown() {
         Predicate<String> joins = stored.joins();
         List<String> unknown = request.selection().names().stream()
-                .filter(name -> request.finishes() ? !stored.knows(name) : !stored.topics().containsKey(name))
+                .filter(name -> request.finishes()
+                        ? !stored.knows(name)
+                        : !stored.topics().containsKey(name))
                 .filter(name -> request.has(Option.ABANDON)
                         || request.has(Option.START_OVER)
                         || !joins.test(name)
@@ -294,13 +313,18 @@ final class MoveContext {
                                 topic.name(),
                                 new StoredMove.Topic(Stage.COPYING, bytesPerOffset, urgent.contains(topic.name())));
                 if (!stored.resumed().containsKey(topic.name())) {
-                    stored.starts().compute(topic.name(), (name, earlier) -> accepted.starts().get(name));
+                    stored.starts()
+                            .compute(
+                                    topic.name(),
+                                    (name, earlier) -> accepted.starts().get(name));
                 }
             }
         }
         accepted.warnings().stream()
                 .filter(warning -> warning.topic() != null && admitted.contains(warning.topic()))
-.filter(warning -> warning.is(StatusCode.PUSH_CONFIG_DIFF) || (warning.is(Finding.Code.START_POSITION) && accepted.starts().containsKey(warning.topic())))
+                .filter(warning -> warning.is(StatusCode.PUSH_CONFIG_DIFF)
+                        || (warning.is(Finding.Code.START_POSITION)
+                                && accepted.starts().containsKey(warning.topic())))
                 .forEach(diff -> stored.topics().computeIfPresent(diff.topic(), (name, topic) -> topic.withLoss(diff)));
         stored.pendingAcls().addAll(accepted.acls());
         define(selection, copiesAcls);
@@ -352,7 +376,8 @@ final class MoveContext {
         if (!topics.isEmpty() || !groups.isEmpty()) {
             createAcls(topics);
             movedGroups = groups.stream()
-                    .filter(name -> request.groups().contains(name) || !stored.groups().get(name).switched())
+                    .filter(name -> request.groups().contains(name)
+                            || !stored.groups().get(name).switched())
                     .toList();
             groups.forEach(this::switchGroup);
             noteSwitch(receipts, others);
@@ -378,14 +403,21 @@ final class MoveContext {
                 .filter(name -> stored.topics().get(name).finishedEnds().isEmpty())
                 .toList();
         if (!topics.isEmpty()) {
-            noteSwitch(topics.stream().map(relay().receipts()::get).filter(Objects::nonNull).toList(), groups.get());
+            noteSwitch(
+                    topics.stream()
+                            .map(relay().receipts()::get)
+                            .filter(Objects::nonNull)
+                            .toList(),
+                    groups.get());
             store();
         }
     }
 
     private void noteSwitch(List<Receipt> receipts, GroupReader.Listing groups) {
-        receipts.forEach(receipt ->
-                stored.topics().compute(receipt.topic(), (name, topic) -> topic.finishedAt(receipt.endOffsets(), receipt.stoppedAtMs())));
+        receipts.forEach(receipt -> stored.topics()
+                .compute(
+                        receipt.topic(),
+                        (name, topic) -> topic.finishedAt(receipt.endOffsets(), receipt.stoppedAtMs())));
         groups.offsets(receipts.stream().map(Receipt::topic).toList())
                 .forEach((name, offsets) -> stored.groups()
                         .put(
@@ -423,7 +455,9 @@ final class MoveContext {
         if (topics.isEmpty()) {
             directory.deleteReceipt(stored.isBack());
         } else {
-            directory.writeReceipt(stored.isBack(), OutcomeJson.of(outcome(new End(State.FINISHED, topics, Users.NONE, errors), null)));
+            directory.writeReceipt(
+                    stored.isBack(),
+                    OutcomeJson.of(outcome(new End(State.FINISHED, topics, Users.NONE, errors), null)));
         }
     }
 
@@ -450,7 +484,8 @@ final class MoveContext {
                 movedGroups,
                 stored.groups().keySet().stream()
                         .filter(name -> !stored.groups().get(name).switched()
-                                && !Collections.disjoint(stored.groups().get(name).joined(), moved))
+                                && !Collections.disjoint(
+                                        stored.groups().get(name).joined(), moved))
                         .toList(),
                 end.status(),
                 end.users(),

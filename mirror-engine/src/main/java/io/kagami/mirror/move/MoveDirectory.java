@@ -171,7 +171,8 @@ final class MoveDirectory implements AutoCloseable {
     /** Creates the directory of a direction's node. */
     Path node(boolean back) {
         try {
-            return Files.setPosixFilePermissions(Files.createDirectories(back ? path.resolve(NODE_BACK) : node()), OWNER_ONLY);
+            return Files.setPosixFilePermissions(
+                    Files.createDirectories(back ? path.resolve(NODE_BACK) : node()), OWNER_ONLY);
         } catch (IOException e) {
             throw unusable(path, e);
         }

@@ -46,7 +46,10 @@ record MoveJson(
     }
 
     record Direction(
-            Map<String, Topic> topics, Map<String, List<Long>> starts, Map<String, Resumption> resumed, Map<String, Group> groups) {
+            Map<String, Topic> topics,
+            Map<String, List<Long>> starts,
+            Map<String, Resumption> resumed,
+            Map<String, Group> groups) {
         Direction(StoredMove state) {
             this(state.topics(), state.starts(), state.resumed(), state.groups());
         }
@@ -87,32 +90,50 @@ record MoveJson(
             each(json, "topics", (name, row) -> state.topics().put(name, topic(row, false, Common.NONE)));
         }
         for (Object row : field(json, "pendingAcls", List.class)) {
-            state.pendingAcls().add(new Acl(
-                    AclResource.valueOf(text(row, "resourceType")),
-                    text(row, "resourceName"),
-                    PatternType.valueOf(text(row, "patternType")),
-                    text(row, "principal"),
-                    text(row, "host"),
-                    AclOperation.valueOf(text(row, "operation")),
-                    AclPermissionType.valueOf(text(row, "permissionType"))));
+            state.pendingAcls()
+                    .add(new Acl(
+                            AclResource.valueOf(text(row, "resourceType")),
+                            text(row, "resourceName"),
+                            PatternType.valueOf(text(row, "patternType")),
+                            text(row, "principal"),
+                            text(row, "host"),
+                            AclOperation.valueOf(text(row, "operation")),
+                            AclPermissionType.valueOf(text(row, "permissionType"))));
         }
         return state;
     }
 
     private static void read(Object json, StoredMove state) {
-        each(json, "topics", (name, row) ->
-                state.topics().put(name, topic(row, field(row, "read", Boolean.class), common(field(row, "common", Map.class)))));
+        each(
+                json,
+                "topics",
+                (name, row) -> state.topics()
+                        .put(
+                                name,
+                                topic(
+                                        row,
+                                        field(row, "read", Boolean.class),
+                                        common(field(row, "common", Map.class)))));
         each(json, "starts", (name, row) -> state.starts().put(name, numbers(field(json, "starts", Map.class), name)));
-        each(json, "resumed", (name, row) -> state.resumed()
-                .put(name, new Resumption(numbers(row, "ends"), retention(((Map<?, ?>) row).get("retention")))));
-        each(json, "groups", (name, row) -> state.groups().put(
-                name,
-                new Group(
-                        field(row, "byItself", Boolean.class),
-                        field(row, "switched", Boolean.class),
-                        words(row, "joined"),
-                        offsets(field(row, "left", Map.class)),
-                        offsets(field(row, "replaced", Map.class)))));
+        each(
+                json,
+                "resumed",
+                (name, row) -> state.resumed()
+                        .put(
+                                name,
+                                new Resumption(numbers(row, "ends"), retention(((Map<?, ?>) row).get("retention")))));
+        each(
+                json,
+                "groups",
+                (name, row) -> state.groups()
+                        .put(
+                                name,
+                                new Group(
+                                        field(row, "byItself", Boolean.class),
+                                        field(row, "switched", Boolean.class),
+                                        words(row, "joined"),
+                                        offsets(field(row, "left", Map.class)),
+                                        offsets(field(row, "replaced", Map.class)))));
     }
 
     private static void each(Object json, String name, BiConsumer<String, Object> action) {

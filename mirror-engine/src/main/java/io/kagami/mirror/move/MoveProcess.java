@@ -27,7 +27,7 @@ public final class MoveProcess {
     }
 
     /** One command's place in the queue. Only its own thread uses it at a time. */
-    final class Turn implements AutoCloseable {
+    final class Turn {
         /** Completes when the turn ends. Null between two turns. */
         private CompletableFuture<Void> held;
 
@@ -41,8 +41,7 @@ public final class MoveProcess {
             }
         }
 
-        @Override
-        public void close() {
+        void close() {
             if (held != null) {
                 held.complete(null);
                 held = null;

@@ -66,7 +66,7 @@ final class MoveRun implements Steps<MoveState> {
             case ASK_TO_START_OVER -> state.afterAskingToStartOver(new StartOver(move).ask());
             case PLAN -> state.afterPlan(acceptance.plan());
             case RESUME -> state.afterResumption(acceptance.resume());
- case PREPARE -> {
+            case PREPARE -> {
                 copy.prepare();
                 yield state.afterPreparation(move.process().isFollowed(), Pauses.nowMs());
             }
@@ -94,8 +94,7 @@ final class MoveRun implements Steps<MoveState> {
             case MOVE_GROUPS -> state.afterGroups(finish.moveGroups(wanted), Pauses.nowMs());
             case CONFIRM ->
                 state.afterConfirmation(
-                        confirmation.conclude(wanted, finish.groups().moved(), finish.hasHandedOver()),
-                        Pauses.nowMs());
+                        confirmation.conclude(wanted, finish.groups().moved(), finish.hasHandedOver()), Pauses.nowMs());
             case GIVE_UP ->
                 state.afterGivingUp(late.giveUpAll(state.end().errors().getFirst()), Pauses.nowMs());
             case END -> throw new IllegalStateException("The move has ended");

@@ -61,7 +61,10 @@ record Plan(
                 acls,
                 forecast.durationMs(),
                 forecast.roundTripMs(),
-                forecast.bytesPerSecond(), shares(topics, sets), rollbackNeeds, warnings);
+                forecast.bytesPerSecond(),
+                shares(topics, sets),
+                rollbackNeeds,
+                warnings);
     }
 
     /** Gives each set, the largest first, to the directory that has the least so far. */
@@ -69,16 +72,22 @@ record Plan(
         Map<String, Double> loads = topics.stream()
                 .collect(Collectors.toMap(
                         PlanSummary.Topic::name,
-                        topic -> Math.max(topic.partitions() / PARTITIONS_PER_DIRECTORY, topic.cost().bytes() / BYTES_PER_DIRECTORY)));
-        ToDoubleFunction<List<String>> load = names -> names.stream().mapToDouble(name -> loads.getOrDefault(name, 0.0)).sum();
+                        topic -> Math.max(
+                                topic.partitions() / PARTITIONS_PER_DIRECTORY,
+                                topic.cost().bytes() / BYTES_PER_DIRECTORY)));
+        ToDoubleFunction<List<String>> load = names -> names.stream()
+                .mapToDouble(name -> loads.getOrDefault(name, 0.0))
+                .sum();
         int count = (int) Math.min(sets.size(), Math.ceil(load.applyAsDouble(List.copyOf(loads.keySet()))));
         if (count < 2) {
             return List.of();
         }
-        List<List<String>> shares = Stream.<List<String>>generate(ArrayList::new).limit(count).toList();
+        List<List<String>> shares =
+                Stream.<List<String>>generate(ArrayList::new).limit(count).toList();
         sets.stream()
                 .sorted(Comparator.comparingDouble(load).reversed())
-                .forEach(set -> Collections.min(shares, Comparator.comparingDouble(load)).addAll(set));
+                .forEach(set -> Collections.min(shares, Comparator.comparingDouble(load))
+                        .addAll(set));
         return shares;
     }
 

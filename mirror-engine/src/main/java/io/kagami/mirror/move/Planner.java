@@ -256,7 +256,8 @@ final class Planner {
         for (String name : names) {
             Relay.Topic topic = before.getOrDefault(name, Relay.Topic.ABSENT);
             if (topic.exists()
-                    && !topic.isPushed() && written.apply(name).equals(Written.UNKNOWN)
+                    && !topic.isPushed()
+                    && written.apply(name).equals(Written.UNKNOWN)
                     && (topic.leavesOut() || starts.containsKey(name))) {
                 node.forget(name);
                 before.remove(name);

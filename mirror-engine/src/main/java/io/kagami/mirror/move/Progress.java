@@ -68,7 +68,13 @@ final class Progress {
             for (MirrorPartitionDescription fetched : entry.getValue().fetched()) {
                 TopicPartition partition = new TopicPartition(name, fetched.partition());
                 if (fetched.sourceStartOffset() >= 0) {
-                    firstOffsets.putIfAbsent(partition, Math.max(fetched.sourceStartOffset(), fetched.leftOut() == null ? 0 : fetched.leftOut().endOffset()));
+                    firstOffsets.putIfAbsent(
+                            partition,
+                            Math.max(
+                                    fetched.sourceStartOffset(),
+                                    fetched.leftOut() == null
+                                            ? 0
+                                            : fetched.leftOut().endOffset()));
                 }
                 long start = firstOffsets.getOrDefault(partition, 0L);
                 // Until the target has responded, the records that have left the buffer count as copied.

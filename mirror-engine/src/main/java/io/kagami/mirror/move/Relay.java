@@ -257,7 +257,9 @@ final class Relay {
                         "topics.start.offsets",
                         topics.stream()
                                 .filter(offsets::containsKey)
-                                .map(name -> offsets.get(name).stream().map(String::valueOf).collect(Collectors.joining(":", name + ":", "")))
+                                .map(name -> offsets.get(name).stream()
+                                        .map(String::valueOf)
+                                        .collect(Collectors.joining(":", name + ":", "")))
                                 .collect(Collectors.joining(","))));
         return send(PrivateApi.START_MIRROR_TOPICS, SOURCE, topics, null);
     }
@@ -275,7 +277,8 @@ final class Relay {
         try {
             node.deleteTopic(topic).toCompletableFuture().join();
         } catch (CompletionException e) {
-            throw new Refused("The buffer cannot drop " + topic + ": " + Causes.of(e).getMessage(), e);
+            throw new Refused(
+                    "The buffer cannot drop " + topic + ": " + Causes.of(e).getMessage(), e);
         }
     }
 

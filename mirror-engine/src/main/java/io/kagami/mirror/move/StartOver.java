@@ -37,14 +37,18 @@ record StartOver(MoveContext move) {
         if (names.isEmpty()) {
             throw new Refused("No topic of the move matches --topics. Nothing was changed.");
         }
-        List<String> copiedBack = names.stream().filter(move.stored()::isCopiedBack).toList();
+        List<String> copiedBack =
+                names.stream().filter(move.stored()::isCopiedBack).toList();
         if (move.stored().isBack() || !copiedBack.isEmpty()) {
             return Optional.of(End.refused(
                     names,
-                    (move.stored().isBack() ? names : copiedBack).stream()
-                            .map(name -> Code.TARGET_TOPIC_USED.of(
-                                    name, "the topic is on its way back to the old cluster, and neither cluster's may be deleted", Fix.END_COPY_BACK))
-                            .toList()));
+                    (move.stored().isBack() ? names : copiedBack)
+                            .stream()
+                                    .map(name -> Code.TARGET_TOPIC_USED.of(
+                                            name,
+                                            "the topic is on its way back to the old cluster, and neither cluster's may be deleted",
+                                            Fix.END_COPY_BACK))
+                                    .toList()));
         }
         Set<String> onSource = move.source().existing(names).topics().keySet();
         List<String> gone =

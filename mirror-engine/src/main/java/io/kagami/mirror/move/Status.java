@@ -70,7 +70,10 @@ final class Status {
      * @param problems gets those that the clusters show
      */
     MoveStatus read(
-            Applications applications, Map<String, List<Writer>> writers, ToLongFunction<String> lagMs, List<Finding> problems) {
+            Applications applications,
+            Map<String, List<Writer>> writers,
+            ToLongFunction<String> lagMs,
+            List<Finding> problems) {
         problems.addAll(leftovers());
         Map<String, Long> lags = lags(problems);
         if (!stored.opposite().topics().isEmpty() || !stored.opposite().groups().isEmpty()) {
@@ -86,14 +89,24 @@ final class Status {
         List<MoveStatus.Topic> topics = stored.topics().keySet().stream()
                 .map(name -> stage(name).isCopied()
                         ? new MoveStatus.Topic(
-                                name, stage(name), lags.getOrDefault(name, -1L), lagMs.applyAsLong(name), writers.getOrDefault(name, List.of()))
+                                name,
+                                stage(name),
+                                lags.getOrDefault(name, -1L),
+                                lagMs.applyAsLong(name),
+                                writers.getOrDefault(name, List.of()))
                         : new MoveStatus.Topic(name, stage(name), -1, -1, List.of()))
                 .toList();
         Applications onSource = applications.without(stored::hasMovedByItself);
         List<List<String>> together = onSource.sets(stored.topicsIn(Stage.COPYING), Application::writes).stream()
                 .filter(set -> set.size() > 1)
                 .toList();
-        return new MoveStatus(move.process().isFollowed(), stored.bytesPerSecond() == ByteRate.UNLIMITED ? null : stored.bytesPerSecond(), topics, groups, together, next(onSource, groups, problems));
+        return new MoveStatus(
+                move.process().isFollowed(),
+                stored.bytesPerSecond() == ByteRate.UNLIMITED ? null : stored.bytesPerSecond(),
+                topics,
+                groups,
+                together,
+                next(onSource, groups, problems));
     }
 
     private MoveStatus.Stage stage(String topic) {
@@ -108,7 +121,12 @@ final class Status {
     private List<Finding> leftovers() {
         List<String> finished = stored.topicsIn(Stage.FINISHED);
         Leftovers leftovers = new Leftovers(move, source);
-        return Stream.of(Finish.gaps(stored, stored.topicsIn(Stage.COPYING)), leftovers.lateWrites(finished), leftovers.lateCommits(finished, name -> true)).flatMap(List::stream).toList();
+        return Stream.of(
+                        Finish.gaps(stored, stored.topicsIn(Stage.COPYING)),
+                        leftovers.lateWrites(finished),
+                        leftovers.lateCommits(finished, name -> true))
+                .flatMap(List::stream)
+                .toList();
     }
 
     /**
@@ -158,10 +176,14 @@ final class Status {
         for (String name : union(onSource.keySet(), onTarget.keySet())) {
             GroupReader.Group old = onSource.getOrDefault(name, GroupReader.Group.NONE);
             GroupReader.Group next = onTarget.getOrDefault(name, GroupReader.Group.NONE);
-            boolean switched = stored.groups().getOrDefault(name, StoredMove.Group.NEW).switched();
+            boolean switched =
+                    stored.groups().getOrDefault(name, StoredMove.Group.NEW).switched();
             boolean moved = stored.hasMovedByItself(name)
                     || (!stored.hasReturned(name) && (switched ? finished : oneWay).containsAll(old.topics()));
-            boolean strays = moved ? !old.active().isEmpty() : !finished.containsAll(next.active()) || (stored.hasReturned(name) && !next.active().isEmpty());
+            boolean strays = moved
+                    ? !old.active().isEmpty()
+                    : !finished.containsAll(next.active())
+                            || (stored.hasReturned(name) && !next.active().isEmpty());
             if (strays && !late.contains(name)) {
                 problems.add(
                         moved

@@ -1,14 +1,11 @@
 package io.kagami.mirror.move;
 
 import io.kagami.mirror.core.ByteRate;
-import io.kagami.protocol.JsonText;
 import io.kagami.protocol.acl.Acl;
-import io.kagami.protocol.acl.AclResource;
 import io.kagami.protocol.move.Finding;
 import io.kagami.protocol.move.MoveRequest;
 import io.kagami.protocol.move.Route;
 import io.kagami.protocol.move.Selection;
-import java.nio.file.Path;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -24,9 +21,6 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.acl.AclOperation;
-import org.apache.kafka.common.acl.AclPermissionType;
-import org.apache.kafka.common.resource.PatternType;
 
 /**
  * What a move remembers of one direction beside its node's metadata. It has no secret. The {@link #opposite} direction has the clusters swapped, and is in
@@ -107,7 +101,15 @@ final class StoredMove {
         }
 
         Topic finishedAt(List<Long> ends, long wallMs) {
-            return new Topic(Stage.FINISHED, bytesPerOffset, urgent, lateOffsets, losses, written, read, new Common(ends, wallMs));
+            return new Topic(
+                    Stage.FINISHED,
+                    bytesPerOffset,
+                    urgent,
+                    lateOffsets,
+                    losses,
+                    written,
+                    read,
+                    new Common(ends, wallMs));
         }
 
         Topic with(Written changed) {
@@ -145,7 +147,9 @@ final class StoredMove {
         boolean isAll(Uuid id, List<Long> found) {
             // The source may have got an empty partition during the handover.
             return found.stream().allMatch(end -> end == 0)
-                    || (targetId.equals(id) && Leftovers.excess(ends, found) == 0 && Leftovers.excess(found, ends) == 0);
+                    || (targetId.equals(id)
+                            && Leftovers.excess(ends, found) == 0
+                            && Leftovers.excess(found, ends) == 0);
         }
 
         /** Whether a command has died while it ended the push into this topic. Only the node then knows how far it had written. */
@@ -248,7 +252,8 @@ final class StoredMove {
     }
 
     boolean isIn(String topic, Stage... stages) {
-        return topics.containsKey(topic) && List.of(stages).contains(topics.get(topic).stage());
+        return topics.containsKey(topic)
+                && List.of(stages).contains(topics.get(topic).stage());
     }
 
     /** Whether the opposite direction copies the topic, so that its growth on the source is no late write. */
@@ -260,20 +265,30 @@ final class StoredMove {
     Set<String> writableTopics() {
         return Stream.concat(
                         topicsIn(Stage.FINISHED).stream(),
-                        opposite.topics.keySet().stream().filter(name -> !opposite.isIn(name, Stage.FINISHED, Stage.RETURNED)))
+                        opposite.topics.keySet().stream()
+                                .filter(name -> !opposite.isIn(name, Stage.FINISHED, Stage.RETURNED)))
                 .collect(Collectors.toCollection(HashSet::new));
     }
 
     /** The finished topics that the source no longer gets. */
     List<String> oneWayTopics() {
-        return topicsIn(Stage.FINISHED).stream().filter(name -> !isCopiedBack(name)).toList();
+        return topicsIn(Stage.FINISHED).stream()
+                .filter(name -> !isCopiedBack(name))
+                .toList();
     }
 
     /** Begins to copy a topic that has finished in the opposite direction. */
     void resume(String name) {
         Topic finished = opposite.topics.get(name);
-        Written written = new Written(finished.written().targetId(), finished.written().sourceId(), finished.finishedEnds());
-        topics.put(name, new Topic(Stage.COPYING, finished.bytesPerOffset(), false).with(written).withReaders());
+        Written written = new Written(
+                /* sourceId= */ finished.written().targetId(),
+                /* targetId= */ finished.written().sourceId(),
+                finished.finishedEnds());
+        topics.put(
+                name,
+                new Topic(Stage.COPYING, finished.bytesPerOffset(), false)
+                        .with(written)
+                        .withReaders());
         resumed.put(name, new Resumption(finished.finishedEnds(), null));
     }
 

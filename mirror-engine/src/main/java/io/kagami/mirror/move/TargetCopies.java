@@ -143,16 +143,17 @@ record TargetCopies(MoveContext move) {
             // The target of a continued topic still has the offsets of the groups that have left it.
             List<String> groups = all.within(List.of(name)).entrySet().stream()
                     .filter(group -> stored.resumed().containsKey(name)
-                            ? !group.getValue().active().isEmpty() || stored.opposite().hasStayed(group.getKey())
+                            ? !group.getValue().active().isEmpty()
+                                    || stored.opposite().hasStayed(group.getKey())
                             : stored.movesByItself(group.getKey()) && !stored.hasReturned(group.getKey()))
                     .map(Map.Entry::getKey)
                     .toList();
             if (!groups.isEmpty()) {
-                refusals.add(
-                        Code.APPLICATION_SPLIT.of(
-                                name,
-                                "the groups " + Printable.list(groups, Printable::of, 10)
-                                        + " read the topic on the target. Move them to the source first, with " + move.reversed().finishOption() + " --groups"));
+                refusals.add(Code.APPLICATION_SPLIT.of(
+                        name,
+                        "the groups " + Printable.list(groups, Printable::of, 10)
+                                + " read the topic on the target. Move them to the source first, with "
+                                + move.reversed().finishOption() + " --groups"));
             }
         }
         return refusals;

@@ -62,7 +62,8 @@ final class TopicSurvey {
         Map<TopicPartition, Long> starts = offsets.starts(metadata);
         Map<TopicPartition, Long> ends = offsets.ends(metadata);
         Set<TopicPartition> all = Offsets.leaders(metadata).keySet();
-        BooleanSupplier complete = () -> starts.keySet().containsAll(all) && ends.keySet().containsAll(all);
+        BooleanSupplier complete =
+                () -> starts.keySet().containsAll(all) && ends.keySet().containsAll(all);
         if (patient && !complete.getAsBoolean()) {
             Pauses.until(ELECTION_MS, () -> {
                 ClusterMetadata now = source.existing(metadata.topics().keySet());
@@ -76,7 +77,10 @@ final class TopicSurvey {
         ends.forEach((partition, end) -> {
             if (starts.containsKey(partition)) {
                 long start = Math.max(starts.get(partition), CopyStarts.of(copyStarts, partition));
-                samples.put(partition, new LogSample(start, end, start > starts.get(partition) ? -1 : bytes.getOrDefault(partition, -1L)));
+                samples.put(
+                        partition,
+                        new LogSample(
+                                start, end, start > starts.get(partition) ? -1 : bytes.getOrDefault(partition, -1L)));
             }
         });
         sample(metadata, samples);

@@ -43,24 +43,37 @@ final class Watch {
         if (copiesBack) {
             back.read(false, topics -> Set.of(), topics -> false);
         }
-        expiries.run(EXPIRE_EVERY_MS, () -> ofExpiry = Stream.of(move, reversed)
-                .filter(direction -> direction.stored().hasOpenTopics())
-                .flatMap(direction -> direction.worded(new Continuation(direction).expire()).stream())
-                .toList());
-        readings.run(READ_EVERY_MS, () -> read(Stream.of(copy.failures(), reversed.worded(copiesBack ? back.failures() : List.of()), ofExpiry)
-                .flatMap(List::stream)
-                .toList()));
+        expiries.run(
+                EXPIRE_EVERY_MS,
+                () -> ofExpiry = Stream.of(move, reversed)
+                        .filter(direction -> direction.stored().hasOpenTopics())
+                        .flatMap(direction -> direction.worded(new Continuation(direction).expire()).stream())
+                        .toList());
+        readings.run(
+                READ_EVERY_MS,
+                () -> read(
+                        Stream.of(copy.failures(), reversed.worded(copiesBack ? back.failures() : List.of()), ofExpiry)
+                                .flatMap(List::stream)
+                                .toList()));
     }
 
     private void read(List<Finding> ofCopy) {
         source.readAll();
         move.adoptReceipts(source.watch()::dependentGroups);
         List<Finding> problems = new ArrayList<>(ofCopy);
-        MoveStatus status = reader
-                .read(Applications.NONE, Map.of(), name -> (move.stored().isCopiedBack(name) ? back : copy).lagMs(name), problems);
-        List<String> behind = Stream.concat(copy.behind().stream(), back.behind().stream().filter(move.stored()::isCopiedBack)).toList();
+        MoveStatus status = reader.read(
+                Applications.NONE,
+                Map.of(),
+                name -> (move.stored().isCopiedBack(name) ? back : copy).lagMs(name),
+                problems);
+        List<String> behind = Stream.concat(
+                        copy.behind().stream(), back.behind().stream().filter(move.stored()::isCopiedBack))
+                .toList();
         move.process().onReading(new MoveProcess.Reading(status, problems, ofCopy, behind, Pauses.nowMs()));
-        move.view().warn(problems.stream().filter(problem -> !known.contains(kind(problem))).toList());
+        move.view()
+                .warn(problems.stream()
+                        .filter(problem -> !known.contains(kind(problem)))
+                        .toList());
         known = problems.stream().map(Watch::kind).collect(Collectors.toSet());
         if (copy.hasCaughtUp()) {
             move.view().following(status);

@@ -36,15 +36,30 @@ class GroupPlaceTest {
     })
     void onlyOffsetsThatTheMoveHasSetAreReplaced(
             Long source, Long target, boolean active, Long left, Long replaced, boolean switched, Verdict verdict) {
-        assertThat(new GroupPlace(offsets(source), offsets(target), active, offsets(left), offsets(replaced), Map.of(), switched)
+        assertThat(new GroupPlace(
+                                offsets(source),
+                                offsets(target),
+                                active,
+                                offsets(left),
+                                offsets(replaced),
+                                Map.of(),
+                                switched)
                         .verdict())
                 .isEqualTo(verdict);
     }
 
     @ParameterizedTest
-    @CsvSource({"9, 5, false, MOVABLE", "5, 5, false, MOVABLE", "5, 7, false, NEVER_LEFT", "5, 5, true, NEVER_LEFT", "9, 7, false, TRIED_ON_TARGET"})
-    void aGroupReturnsToTheOffsetThatItHasLeftUnlessItNeverWent(long source, long target, boolean active, Verdict verdict) {
-        assertThat(new GroupPlace(offsets(source), offsets(target), active, Map.of(), Map.of(), offsets(5L), false).verdict())
+    @CsvSource({
+        "9, 5, false, MOVABLE",
+        "5, 5, false, MOVABLE",
+        "5, 7, false, NEVER_LEFT",
+        "5, 5, true, NEVER_LEFT",
+        "9, 7, false, TRIED_ON_TARGET"
+    })
+    void aGroupReturnsToTheOffsetThatItHasLeftUnlessItNeverWent(
+            long source, long target, boolean active, Verdict verdict) {
+        assertThat(new GroupPlace(offsets(source), offsets(target), active, Map.of(), Map.of(), offsets(5L), false)
+                        .verdict())
                 .isEqualTo(verdict);
     }
 }

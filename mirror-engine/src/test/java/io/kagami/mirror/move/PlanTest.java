@@ -16,8 +16,16 @@ class PlanTest {
     void onlyALargeMoveIsSharedAndNoApplicationIsSplit() {
         List<List<String>> sets = List.of(List.of("a"), List.of("b"), List.of("c", "d"));
 
-        assertThat(Plan.shares(List.of(topic("a", 10, 0), topic("b", 10, 0), topic("c", 7_000, 0), topic("d", 10, 0)), sets)).isEmpty();
-        assertThat(Plan.shares(List.of(topic("a", 3_000, 0), topic("b", 1, 2_000_000_000_000L), topic("c", 3_000, 0), topic("d", 3_000, 0)), sets))
+        assertThat(Plan.shares(
+                        List.of(topic("a", 10, 0), topic("b", 10, 0), topic("c", 7_000, 0), topic("d", 10, 0)), sets))
+                .isEmpty();
+        assertThat(Plan.shares(
+                        List.of(
+                                topic("a", 3_000, 0),
+                                topic("b", 1, 2_000_000_000_000L),
+                                topic("c", 3_000, 0),
+                                topic("d", 3_000, 0)),
+                        sets))
                 .containsExactly(List.of("c", "d"), List.of("a", "b"));
     }
 }

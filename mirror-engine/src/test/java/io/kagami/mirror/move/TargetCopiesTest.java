@@ -145,7 +145,7 @@ class TargetCopiesTest {
     void lateRecordsAreReportedWithTheGroupsThatHaveChangedOnEitherCluster() {
         Finding finding = Confirmation.explained(
                 Finding.Code.SOURCE_CHANGED.of("t", ""),
-"--finish",
+                "--finish",
                 Samples.receipt("t", 1, 10, "auditing", "billing", "shipping"),
                 groupsAt(Map.of("auditing", 10L, "billing", 11L, "shipping", 10L)),
                 groupsAt(Map.of("auditing", 10L, "billing", 10L, "shipping", 12L)));

@@ -71,7 +71,11 @@ public record Finding(String code, String topic, String group, String text, Fix 
 
     /** Whether it says how the target's topic differs from the source's although the move succeeds. The plan and the receipt name these. */
     public boolean remains() {
-        return Stream.<Enum<?>>of(Code.START_POSITION, StatusCode.PUSH_HAS_MARKERS, StatusCode.PUSH_TIMESTAMP_TYPE, StatusCode.PUSH_CONFIG_DIFF)
+        return Stream.<Enum<?>>of(
+                        Code.START_POSITION,
+                        StatusCode.PUSH_HAS_MARKERS,
+                        StatusCode.PUSH_TIMESTAMP_TYPE,
+                        StatusCode.PUSH_CONFIG_DIFF)
                 .anyMatch(this::is);
     }
 }

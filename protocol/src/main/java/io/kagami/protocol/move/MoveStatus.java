@@ -12,7 +12,12 @@ import java.util.List;
  * @param next the options of the command that can come next; none while there is nothing to do but wait
  */
 public record MoveStatus(
-        boolean followed, Long bytesPerSecond, List<Topic> topics, List<Group> groups, List<List<String>> together, List<String> next) {
+        boolean followed,
+        Long bytesPerSecond,
+        List<Topic> topics,
+        List<Group> groups,
+        List<List<String>> together,
+        List<String> next) {
     public enum Stage {
         COPYING,
         FINISHED,

@@ -27,7 +27,13 @@ public record OutcomeJson(
         List<Problem> warnings) {
     record Cluster(String clusterId, String servers) {}
 
-    record Plan(List<Topic> topics, List<String> groups, List<Map<String, String>> acls, long forecastMs, List<String> rollbackNeeds, @JsonText.IfSet List<List<String>> directories) {}
+    record Plan(
+            List<Topic> topics,
+            List<String> groups,
+            List<Map<String, String>> acls,
+            long forecastMs,
+            List<String> rollbackNeeds,
+            @JsonText.IfSet List<List<String>> directories) {}
 
     record Topic(
             String topic,
@@ -75,7 +81,9 @@ public record OutcomeJson(
                 plan.topics().stream().map(OutcomeJson::of).toList(),
                 plan.groups(),
                 plan.acls().stream().map(Acl::fields).toList(),
-                plan.durationMs(), plan.rollbackNeeds(), plan.directories());
+                plan.durationMs(),
+                plan.rollbackNeeds(),
+                plan.directories());
     }
 
     private static Topic of(PlanSummary.Topic topic) {

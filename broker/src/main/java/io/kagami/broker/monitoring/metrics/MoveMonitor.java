@@ -82,7 +82,10 @@ public final class MoveMonitor implements AutoCloseable {
         // Those that read the copy, and not the topic that the producers write.
         Map<String, Long> readers = status.groups().stream()
                 .flatMap(group -> group.topics().stream()
-                        .filter(topic -> group.cluster() != (copiedBack.contains(topic) ? MoveStatus.Cluster.TARGET : MoveStatus.Cluster.SOURCE)))
+                        .filter(topic -> group.cluster()
+                                != (copiedBack.contains(topic)
+                                        ? MoveStatus.Cluster.TARGET
+                                        : MoveStatus.Cluster.SOURCE)))
                 .collect(Collectors.groupingBy(topic -> topic, Collectors.counting()));
         for (MoveStatus.Topic topic : copying(status)) {
             samples.add("kagami_move_lag", topic.lag() < 0 ? Double.NaN : (double) topic.lag(), "topic", topic.topic());

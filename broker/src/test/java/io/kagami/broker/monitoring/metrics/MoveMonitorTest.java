@@ -29,7 +29,8 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class MoveMonitorTest {
     private static final MoveStatus STATUS = new MoveStatus(
-            true, null,
+            true,
+            null,
             List.of(
                     new Topic("orders", Stage.COPYING, 12, 500_000, List.of()),
                     new Topic("clicks", Stage.COPYING, -1, 0, List.of()),

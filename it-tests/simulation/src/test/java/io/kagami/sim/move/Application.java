@@ -54,7 +54,12 @@ final class Application {
             int partition = random.nextInt(world.next.logs(topic).size());
             writeToNewCluster(partition);
             if (cluster == world.next) {
-                world.next.groups.commit(topic, topic, partition, world.next.log(topic, partition).shown(), -1);
+                world.next.groups.commit(
+                        topic,
+                        topic,
+                        partition,
+                        world.next.log(topic, partition).shown(),
+                        -1);
             }
         });
     }

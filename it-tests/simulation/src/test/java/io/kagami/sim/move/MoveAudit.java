@@ -94,10 +94,13 @@ final class MoveAudit {
         Violation.require(
                 mayWriteBack
                         ? api != ApiKeys.DELETE_TOPICS
-                        : api.name().matches("API_VERSIONS|METADATA|FIND_COORDINATOR|LIST_.*|.*DESCRIBE.*|READ_.*|OFFSET_F.*"),
+                        : api.name()
+                                .matches(
+                                        "API_VERSIONS|METADATA|FIND_COORDINATOR|LIST_.*|.*DESCRIBE.*|READ_.*|OFFSET_F.*"),
                 Invariant.UNHARMED_TARGET,
                 () -> "The old cluster gets " + request);
-        if (request instanceof OffsetCommitRequestData commit && !commit.topics().isEmpty()) {
+        if (request instanceof OffsetCommitRequestData commit
+                && !commit.topics().isEmpty()) {
             require(
                     !world.next.groups.active.contains(commit.groupId()),
                     () -> "The offsets of " + commit.groupId() + " are set back while it runs");
@@ -133,7 +136,8 @@ final class MoveAudit {
         readers.values().stream()
                 .filter(reader -> !outcome.staying().contains(reader.group))
                 .filter(reader -> outcome.groups().contains(reader.group)
-                        || outcome.receipts().stream().anyMatch(receipt -> receipt.topic().equals(reader.topic)))
+                        || outcome.receipts().stream()
+                                .anyMatch(receipt -> receipt.topic().equals(reader.topic)))
                 .forEach(reader -> reader.onReceipt(to));
         checkForeignRecords();
     }
@@ -148,11 +152,16 @@ final class MoveAudit {
                 SourceLog original = world.old.log(topic, partition);
                 long from = Math.max(log.start, original.start);
                 require(
-                        original.end == log.end && visible(original).tailMap(from).equals(visible(log).tailMap(from)),
+                        original.end == log.end
+                                && visible(original)
+                                        .tailMap(from)
+                                        .equals(visible(log).tailMap(from)),
                         () -> "The clusters have other records in " + topic + " after its rollback");
                 long offset = MoveWorld.offset(world.next, topic, topic, partition);
                 require(
-                        offset < 0 || outcome.staying().contains(topic) || offset == MoveWorld.offset(world.old, topic, topic, partition),
+                        offset < 0
+                                || outcome.staying().contains(topic)
+                                || offset == MoveWorld.offset(world.old, topic, topic, partition),
                         () -> "The group " + topic + " has not got its offset " + offset + " back");
             }
             checkConfigs(topic);

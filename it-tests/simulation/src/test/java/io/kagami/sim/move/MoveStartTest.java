@@ -58,7 +58,8 @@ class MoveStartTest {
         simulate(world -> {
             world.old.create(TOPIC, 1);
             long nowMs = world.old.env.wallMs();
-            LongStream.of(3_000, 2_000, 1_000).forEach(ageMs -> world.old.log(TOPIC, 0).appendAt(nowMs - ageMs));
+            LongStream.of(3_000, 2_000, 1_000)
+                    .forEach(ageMs -> world.old.log(TOPIC, 0).appendAt(nowMs - ageMs));
             world.startPosition = Long.toString(nowMs - 2_500);
 
             finished(world.run(List.of(TOPIC), YES, FINISH));

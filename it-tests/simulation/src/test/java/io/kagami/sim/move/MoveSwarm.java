@@ -156,7 +156,8 @@ final class MoveSwarm {
         kinds.removeAll(Fault.LATE);
         world.simulated.sleep(30_000);
         String topic = application.topic;
-        List<Reader> own = readers.stream().filter(reader -> reader.topic.equals(topic)).toList();
+        List<Reader> own =
+                readers.stream().filter(reader -> reader.topic.equals(topic)).toList();
         if (switching.add(application)) {
             application.switchOver();
         }
@@ -168,9 +169,12 @@ final class MoveSwarm {
         own.stream().filter(reader -> !twoWay || random.nextBoolean()).forEach(Reader::stop);
         Option[] options = twoWay ? new Option[] {Option.ROLL_BACK, Option.TWO_WAY} : new Option[] {Option.ROLL_BACK};
         Optional<Outcome> last = Optional.empty();
-        for (int count = 0, faulty = random.nextInt(3); last.filter(MoveSwarm::isComplete).isEmpty(); count++) {
+        for (int count = 0, faulty = random.nextInt(3);
+                last.filter(MoveSwarm::isComplete).isEmpty();
+                count++) {
             Optional<Outcome> failed = last;
-            if (last.filter(outcome -> outcome.state() == State.REFUSED && has(outcome, Code.SOURCE_CHANGED)).isPresent()) {
+            if (last.filter(outcome -> outcome.state() == State.REFUSED && has(outcome, Code.SOURCE_CHANGED))
+                    .isPresent()) {
                 require(world.audit.lacksLateRecords.contains(topic), Invariant.NO_NEEDLESS_FAILURE, failed::toString);
                 reached.accept(Reached.ROLLBACK_REFUSED);
                 return;
@@ -335,7 +339,8 @@ final class MoveSwarm {
                             error::toString);
                     startOver(error.topic());
                 }
-                case ABANDON -> require(false, Invariant.NO_NEEDLESS_FAILURE, error::toString);
+                case ABANDON, ROLL_BACK_GROUP, END_COPY_BACK ->
+                    require(false, Invariant.NO_NEEDLESS_FAILURE, error::toString);
                 case FINISH_GROUP -> moveAgain(error.group());
                 case NONE -> {
                     forces |= error.is(Code.SOURCE_CHANGED);
@@ -383,8 +388,10 @@ final class MoveSwarm {
         if (follows && accepted && !world.isFollowed()) {
             world.follow();
         }
-        boolean prompts =
-                selection.equals(Selection.NONE) && groups.isEmpty() && List.of(options).equals(List.of(Option.FINISH)) && random.nextInt(4) == 0;
+        boolean prompts = selection.equals(Selection.NONE)
+                && groups.isEmpty()
+                && List.of(options).equals(List.of(Option.FINISH))
+                && random.nextInt(4) == 0;
         MoveWorld.Command command =
                 world.start(selection, groups, MoveWorld.TIMEOUT_MS, prompts ? new Option[0] : options);
         if (prompts) {

@@ -250,7 +250,9 @@ final class MoveWorld {
         new Transactions(next);
         this.machine = simulated.newMachine("operator", DISK);
         this.audit = new MoveAudit(this);
-        Stream.of(old, next).forEach(cluster -> cluster.versionsMax.putAll(Map.of(ApiKeys.HEARTBEAT, 4, ApiKeys.CREATE_ACLS, 3, ApiKeys.DESCRIBE_CLUSTER, 1)));
+        Stream.of(old, next)
+                .forEach(cluster -> cluster.versionsMax.putAll(
+                        Map.of(ApiKeys.HEARTBEAT, 4, ApiKeys.CREATE_ACLS, 3, ApiKeys.DESCRIBE_CLUSTER, 1)));
         old.holes = 0;
         next.holes = 0;
         nextApis.cleaners.enable(true);
@@ -313,11 +315,15 @@ final class MoveWorld {
     }
 
     Outcome rollBack(List<String> topics, Option... more) {
-        return run(topics, Stream.concat(Stream.of(Option.ROLL_BACK), Stream.of(more)).toArray(Option[]::new));
+        return run(
+                topics,
+                Stream.concat(Stream.of(Option.ROLL_BACK), Stream.of(more)).toArray(Option[]::new));
     }
 
     Outcome rollBackGroup(String group, List<String> topics) {
-        return start(new Selection(topics, List.of()), List.of(group), TIMEOUT_MS, Option.ROLL_BACK).await().orElseThrow();
+        return start(new Selection(topics, List.of()), List.of(group), TIMEOUT_MS, Option.ROLL_BACK)
+                .await()
+                .orElseThrow();
     }
 
     /** Runs {@code --finish --groups}, with these topics if there are any. */

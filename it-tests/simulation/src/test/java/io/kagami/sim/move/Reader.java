@@ -112,7 +112,9 @@ final class Reader {
         long to = random.nextLong(from, stable + 1);
         received += on == world.next && to > from ? 1 : 0;
         // A forgotten producer can have written to the old cluster only.
-        if (on == world.next ? !world.audit.moved.contains(topic) : comparesOnOldCluster && world.audit.moved.contains(topic)) {
+        if (on == world.next
+                ? !world.audit.moved.contains(topic)
+                : comparesOnOldCluster && world.audit.moved.contains(topic)) {
             check(log, (on == world.next ? world.old : world.next).log(topic, partition), partition, from, to);
         }
         commit(on, partition, to);

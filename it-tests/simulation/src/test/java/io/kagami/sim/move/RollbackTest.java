@@ -67,7 +67,8 @@ class RollbackTest {
     }
 
     private static void awaitReader(MoveWorld world, Source on, Source writers) {
-        world.simulated.await(120_000, () -> offset(on, GROUP, TOPIC, 0) == writers.log(TOPIC, 0).end, () -> "The reader stalls");
+        world.simulated.await(
+                120_000, () -> offset(on, GROUP, TOPIC, 0) == writers.log(TOPIC, 0).end, () -> "The reader stalls");
     }
 
     private static MoveStatus status(MoveWorld world) {
@@ -86,12 +87,16 @@ class RollbackTest {
 
             assertThat(finished(world.rollBack(TOPICS)).groups()).containsExactly(TOPIC);
             assertThat(world.old.log(TOPIC, 0).history.firstEntry().getValue()).isSameAs(first);
-            assertThat(status(world).topics()).extracting(MoveStatus.Topic::stage).containsExactly(Stage.ROLLED_BACK);
+            assertThat(status(world).topics())
+                    .extracting(MoveStatus.Topic::stage)
+                    .containsExactly(Stage.ROLLED_BACK);
             finished(world.rollBack(TOPICS));
 
             world.old.produce(world.old.log(TOPIC, 0));
             world.old.groups.commit(TOPIC, TOPIC, 0, world.old.log(TOPIC, 0).end, -1);
-            assertThat(status(world).groups()).extracting(MoveStatus.Group::cluster).containsExactly(Cluster.SOURCE);
+            assertThat(status(world).groups())
+                    .extracting(MoveStatus.Group::cluster)
+                    .containsExactly(Cluster.SOURCE);
             finished(world.run(FINISH));
             useNewCluster(world);
             finished(world.rollBack(TOPICS));
@@ -105,7 +110,9 @@ class RollbackTest {
             Application application = new Application(world, TOPIC, false);
             application.switchOver();
 
-            assertThat(errors(world.start(new Selection(TOPICS, List.of()), 20_000, ROLL_BACK).await().orElseThrow()))
+            assertThat(errors(world.start(new Selection(TOPICS, List.of()), 20_000, ROLL_BACK)
+                            .await()
+                            .orElseThrow()))
                     .containsExactly("SOURCE_IN_USE");
             assertThat(world.run(STATUS).errors()).isEmpty();
             application.stop();
@@ -177,7 +184,9 @@ class RollbackTest {
             awaitReader(world, world.old, world.next);
             MoveStatus status = status(world);
             assertThat(status.topics()).extracting(MoveStatus.Topic::stage).containsExactly(Stage.TWO_WAY);
-            assertThat(status.groups()).extracting(MoveStatus.Group::cluster).containsExactly(Cluster.SOURCE, Cluster.TARGET);
+            assertThat(status.groups())
+                    .extracting(MoveStatus.Group::cluster)
+                    .containsExactly(Cluster.SOURCE, Cluster.TARGET);
             assertThat(finished(world.run(FINISH)).staying()).containsExactly(GROUP);
 
             for (Source to : List.of(world.next, world.old)) {
@@ -222,7 +231,9 @@ class RollbackTest {
             assertThat(world.run(TOPICS, ABANDON, TWO_WAY, YES).state()).isEqualTo(Outcome.State.ABANDONED);
             world.audit.checkConfigs(TOPIC);
             useNewCluster(world);
-            assertThat(status(world).topics()).extracting(MoveStatus.Topic::stage).containsExactly(Stage.FINISHED);
+            assertThat(status(world).topics())
+                    .extracting(MoveStatus.Topic::stage)
+                    .containsExactly(Stage.FINISHED);
 
             finished(world.rollBack(TOPICS));
         });
@@ -259,7 +270,8 @@ class RollbackTest {
             world.old.groups.commit(GROUP, TOPIC, 0, original.end, -1);
             useNewCluster(world);
 
-            assertThat(MoveWorld.warnings(finished(world.moveGroup(GROUP, List.of())))).contains("OFFSETS_DIFFER");
+            assertThat(MoveWorld.warnings(finished(world.moveGroup(GROUP, List.of()))))
+                    .contains("OFFSETS_DIFFER");
 
             assertThat(offset(world.next, GROUP, TOPIC, 0)).isEqualTo(common);
         });
@@ -292,7 +304,10 @@ class RollbackTest {
         simulate(world -> {
             for (String topic : List.of(TOPIC, "idle")) {
                 world.create(topic, 1);
-                world.old.configs.get(topic).putAll(Map.of("cleanup.policy", "compact", "delete.retention.ms", "100000"));
+                world.old
+                        .configs
+                        .get(topic)
+                        .putAll(Map.of("cleanup.policy", "compact", "delete.retention.ms", "100000"));
             }
             finished(world.run(List.of("all"), YES, FINISH));
             world.next.produce(world.next.log(TOPIC, 0));
@@ -300,7 +315,8 @@ class RollbackTest {
 
             finished(world.rollBack(List.of("idle")));
             assertThat(errors(world.rollBack(TOPICS, FORCE))).containsExactly("COMPACTION_GAP");
-            assertThat(MoveWorld.warnings(finished(world.rollBack(TOPICS, FORCE)))).contains("COMPACTION_GAP");
+            assertThat(MoveWorld.warnings(finished(world.rollBack(TOPICS, FORCE))))
+                    .contains("COMPACTION_GAP");
         });
     }
 
@@ -338,7 +354,8 @@ class RollbackTest {
 
             finished(world.rollBack(TOPICS));
 
-            assertThat(MoveAudit.visible(original).tailMap(end)).isEqualTo(MoveAudit.visible(log).tailMap(log.start));
+            assertThat(MoveAudit.visible(original).tailMap(end))
+                    .isEqualTo(MoveAudit.visible(log).tailMap(log.start));
         });
     }
 }

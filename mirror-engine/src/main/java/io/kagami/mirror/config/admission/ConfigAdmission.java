@@ -46,8 +46,13 @@ public final class ConfigAdmission {
     private static final int MESSAGE_CHARACTERS = 6_000;
 
     /** A node of the previous release would take them for errors, and stop the mirror. */
-    private static final Map<MirrorKey, Feature> GATED_KEYS =
-            Map.of(MirrorKey.TOPICS_STARTED, Feature.FORMAT_11, MirrorKey.PUSH_READ_TOPICS, Feature.FORMAT_11, MirrorKey.START_OFFSETS, Feature.FORMAT_11);
+    private static final Map<MirrorKey, Feature> GATED_KEYS = Map.of(
+            MirrorKey.TOPICS_STARTED,
+            Feature.FORMAT_11,
+            MirrorKey.PUSH_READ_TOPICS,
+            Feature.FORMAT_11,
+            MirrorKey.START_OFFSETS,
+            Feature.FORMAT_11);
 
     private static final List<MirrorKey> TOPIC_FILTERS = List.of(
             MirrorKey.TOPICS_INCLUDE,

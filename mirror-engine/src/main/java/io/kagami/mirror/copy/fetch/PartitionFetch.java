@@ -179,7 +179,8 @@ public final class PartitionFetch {
     public void onSourceStart(long offset) {
         sourceStart = offset;
         if (leftOutEnd < 0) {
-            leftOutEnd = mirror.policy().push().dropsRecords() ? mirror.leftOut(id).endOffset() : 0;
+            leftOutEnd =
+                    mirror.policy().push().dropsRecords() ? mirror.leftOut(id).endOffset() : 0;
         }
         mirror.local().sourceStart(id, offset < 0 ? offset : Math.max(offset, leftOutEnd));
     }

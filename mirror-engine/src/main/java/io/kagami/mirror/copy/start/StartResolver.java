@@ -118,7 +118,9 @@ final class StartResolver {
                                                         stable.get(key).offset(),
                                                         given != null && key.partition() < given.size()
                                                                 ? given.get(key.partition())
-                                                                : atTimestamp.get(key).offset()))
+                                                                : atTimestamp
+                                                                        .get(key)
+                                                                        .offset()))
                                                 .toList()))))
                 .exceptionallyCompose(failure -> attempt == ATTEMPTS_MAX
                         ? failedFuture(failure)

@@ -183,8 +183,10 @@ final class TargetSurvey {
         return context.comparer()
                 .lookBack(pair(History.NONE, log.endOffset()), floor, log.endOffset())
                 .thenCompose(last -> {
-                    // A move that continues a topic has compared the end offsets with its receipt, and fetches nothing below them.
-                    boolean vouched = context.mirror().policy().push().continuesLiveTopics() && floor >= log.endOffset();
+                    // A move that continues a topic has compared the end offsets with its receipt, and fetches nothing
+                    // below them.
+                    boolean vouched =
+                            context.mirror().policy().push().continuesLiveTopics() && floor >= log.endOffset();
                     boolean unproven = last.equal() == 0
                             && !vouched
                             && !log.isEmpty()
