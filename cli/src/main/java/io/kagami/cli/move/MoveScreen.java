@@ -9,11 +9,9 @@ import io.kagami.cli.view.LivePanel;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.Table;
-import io.kagami.cli.view.TerminalText;
 import io.kagami.cli.view.TopicNotes;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.command.Times;
-import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.move.Backlog;
 import io.kagami.protocol.move.Finding;
 import io.kagami.protocol.move.MoveRequest;
@@ -27,15 +25,11 @@ import io.kagami.protocol.move.PlanSummary;
 import io.kagami.protocol.move.Users;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.platform.Tasks;
-import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.PushCost;
-import io.kagami.protocol.status.StatusCode;
-import io.kagami.protocol.status.SuggestedCommand;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -49,7 +43,7 @@ final class MoveScreen implements MoveView {
 
     private static final String FINISH = "finish";
     private static final long LINE_EVERY_MS = 5_000;
-    private static final int ROWS_MAX = 10;
+    static final int ROWS_MAX = 10;
     private static final int BAR_WIDTH = 24;
     private static final long FAR_MS = 10;
 
@@ -201,7 +195,7 @@ final class MoveScreen implements MoveView {
             print(List.of(""));
             print(table(plan));
         }
-        List<String> warnings = lines("Warning: ", plan.warnings());
+        List<String> warnings = results().findings("Warning: ", plan.warnings());
         if (!warnings.isEmpty()) {
             print(List.of(""));
             print(warnings);
@@ -231,7 +225,7 @@ final class MoveScreen implements MoveView {
         return withRest(table, all.size());
     }
 
-    private List<String> withRest(Table table, int rows) {
+    static List<String> withRest(Table table, int rows) {
         List<String> lines = new ArrayList<>(table.lines());
         if (rows >= lines.size()) {
             lines.add("and " + (rows - lines.size() + 1) + " more; --json lists all");
@@ -349,7 +343,7 @@ final class MoveScreen implements MoveView {
             case FOLLOWING -> {
                 onFollowing.run();
                 say("This process keeps copying, and runs the other commands for this directory, such as: "
-                        + command("--status"));
+                        + results().command("--status"));
             }
         }
     }
@@ -388,7 +382,7 @@ final class MoveScreen implements MoveView {
 
     @Override
     public synchronized void warn(List<Finding> warnings) {
-        printErrors(lines("Warning: ", warnings));
+        printErrors(results().findings("Warning: ", warnings));
     }
 
     /** Prints the result, and returns the exit code. */
@@ -416,7 +410,7 @@ final class MoveScreen implements MoveView {
                                     + (back ? to : "the target") + ".",
                             outcome);
                 } else {
-                    receipt(outcome);
+                    print(results().receipt(outcome));
                     printFailure("These other topics need your attention:", outcome);
                 }
             }
@@ -424,10 +418,11 @@ final class MoveScreen implements MoveView {
                 print(List.of(
                         "", screen.bold(hasCaughtUp(topics.size(), outcome.users()) + ". The move has not finished.")));
                 print(users(outcome.users(), true));
-                print(List.of("", "Next, stop the applications and run: " + command("--finish")));
+                print(List.of(
+                        "", "Next, stop the applications and run: " + results().command("--finish")));
             }
-            case FINISHED -> receipt(outcome);
-            case ABANDONED -> abandoned(topics);
+            case FINISHED -> print(results().receipt(outcome));
+            case ABANDONED -> print(results().abandoned(topics));
         }
         if (json && !aborted) {
             result.out().println(Json.write(OutcomeJson.of(outcome)));
@@ -440,24 +435,8 @@ final class MoveScreen implements MoveView {
         };
     }
 
-    private String moved() {
-        return back ? "Rolled back " : "Moved ";
-    }
-
-    private void abandoned(List<String> topics) {
-        String named = Numbers.of(topics.size(), "topic") + ": " + TopicNotes.names(topics);
-        Answer answer = back
-                ? new Answer(screen)
-                        .verdict("Ended the copy back of " + named)
-                        .fact("Old cluster", "has its own configs again, and gets no further record")
-                : new Answer(screen)
-                        .verdict("Abandoned the move of " + named)
-                        .fact("Source", "is unchanged")
-                        .fact(
-                                "Target",
-                                "keeps an incomplete copy, possibly with filler records, and any ACLs that were created."
-                                        + " It can have the only copy of records that the source has lost or never had, so save those before you delete a topic");
-        print(answer.lines(0));
+    private ResultLines results() {
+        return new ResultLines(screen, dir, from, to, back, twoWay, followed);
     }
 
     private void status(Outcome outcome) {
@@ -471,164 +450,18 @@ final class MoveScreen implements MoveView {
         if (!outcome.errors().isEmpty()) {
             printFailure("These problems need your attention:", outcome);
         } else if (!status.next().isEmpty()) {
-            print(lines.next(command(status.next().toArray(String[]::new))));
+            print(lines.next(results().command(status.next().toArray(String[]::new))));
         }
-    }
-
-    private void receipt(Outcome outcome) {
-        if (!outcome.groups().isEmpty()) {
-            print(List.of(""));
-            print(new Answer(screen)
-                    .verdict(moved() + Numbers.of(outcome.groups().size(), "group") + ": "
-                            + Printable.list(outcome.groups(), Printable::of, ROWS_MAX) + ". Start the consumers on "
-                            + to + ".")
-                    .fact(
-                            "Copy",
-                            outcome.unfinished().isEmpty()
-                                    ? "has finished"
-                                    : followed
-                                            ? "must keep running until their topics have finished"
-                                            : "is not running, so they get no new records until you run: "
-                                                    + command("--follow"))
-                    .lines(0));
-        }
-        if (!outcome.receipts().isEmpty()) {
-            topicsReceipt(outcome);
-        }
-    }
-
-    private void topicsReceipt(Outcome outcome) {
-        List<Receipt> receipts = outcome.receipts();
-        Table table = new Table("TOPIC", "PARTITIONS", "END-OFFSETS", "GROUPS");
-        receipts.stream()
-                .limit(screen.live() ? ROWS_MAX : receipts.size())
-                .forEach(receipt -> table.row(
-                        receipt.topic(),
-                        receipt.partitions().size(),
-                        Numbers.count(receipt.partitions().stream()
-                                .mapToLong(Receipt.PartitionReceipt::endOffset)
-                                .sum()),
-                        receipt.groups().stream()
-                                .map(Receipt.GroupReceipt::group)
-                                .distinct()
-                                .count()));
-        List<Finding> losses = outcome.warnings().stream()
-                .filter(warning -> Stream.<Enum<?>>of(
-                                StatusCode.RETENTION_GAP, StatusCode.COMPACTION_GAP, Finding.Code.SOURCE_CHANGED)
-                        .anyMatch(warning::is))
-                .filter(warning ->
-                        receipts.stream().anyMatch(receipt -> receipt.topic().equals(warning.topic())))
-                .toList();
-        List<Finding> offsets = outcome.warnings().stream()
-                .filter(warning -> warning.is(Finding.Code.OFFSETS_DIFFER))
-                .toList();
-        Answer answer = new Answer(screen)
-                .verdict(moved() + Numbers.of(receipts.size(), "topic") + ". Start "
-                        + (outcome.errors().isEmpty() && outcome.unfinished().isEmpty() ? "the" : "their")
-                        + " applications on " + to + ".")
-                .fact("Records", "compared, and equal at the same offsets" + except(losses))
-                .fact(
-                        "Groups",
-                        "continue at the offsets that they had on " + (back ? from : "the source") + except(offsets))
-                .fact(
-                        "Receipt",
-                        dir.resolve(back ? "rollback.json" : "receipt.json").toString());
-        if (twoWay) {
-            answer.fact(
-                    "Copy back", followed ? "runs to " + from : "is not running until you run: " + command("--follow"));
-        }
-        if (!outcome.staying().isEmpty()) {
-            answer.fact(
-                    "Staying",
-                    "these groups have not moved, and must keep reading " + from + ": "
-                            + Printable.list(outcome.staying(), Printable::of, 1_000));
-        }
-        if (!outcome.unfinished().isEmpty()) {
-            answer.fact("Not moved", TopicNotes.names(outcome.unfinished()));
-        }
-        print(List.of(""));
-        print(answer.lines(0));
-        print(List.of(""));
-        print(withRest(table, receipts.size()));
-        List<String> warnings = lines(
-                "Warning: ",
-                Stream.of(
-                                losses,
-                                offsets,
-                                outcome.warnings().stream()
-                                        .filter(Finding::remains)
-                                        .toList())
-                        .flatMap(List::stream)
-                        .toList());
-        if (!warnings.isEmpty()) {
-            print(List.of(""));
-            print(warnings);
-        }
-        if (!outcome.unfinished().isEmpty() && !followed) {
-            print(List.of("", "To keep copying the others: " + command()));
-        }
-    }
-
-    private static String except(List<Finding> warnings) {
-        return warnings.isEmpty() ? "" : ", except as the warning below says";
     }
 
     private void printFailure(String verdict, Outcome outcome) {
         List<String> lines = new ArrayList<>(List.of(""));
         lines.addAll(screen.fit(verdict));
-        lines.addAll(lines("- ", outcome.errors()));
+        lines.addAll(results().findings("- ", outcome.errors()));
         if (!outcome.users().isEmpty()) {
             lines.addAll(users(outcome.users(), true));
         }
         printErrors(lines);
-    }
-
-    /** Each text is printed once, with its topics and its command. */
-    private List<String> lines(String prefix, List<Finding> findings) {
-        Map<Finding, List<String>> topics = new LinkedHashMap<>();
-        for (Finding finding : findings) {
-            List<String> names = topics.computeIfAbsent(
-                    new Finding(finding.code(), null, finding.group(), finding.text(), finding.fix()),
-                    same -> new ArrayList<>());
-            if (finding.topic() != null && !names.contains(finding.topic())) {
-                names.add(finding.topic());
-            }
-        }
-        List<String> lines = new ArrayList<>();
-        topics.forEach((finding, names) -> {
-            String text = (names.isEmpty() ? "" : TopicNotes.names(names) + ": ") + finding.text();
-            lines.addAll(screen.fit(prefix + text.replaceFirst("\\.$", "") + " (" + finding.code() + ")."));
-            String words = names.stream().map(CommandText::onlyMatching).collect(Collectors.joining(","));
-            switch (dir == null ? Finding.Fix.NONE : finding.fix()) {
-                case START_OVER ->
-                    lines.add("  To delete the target's copy and copy again: "
-                            + command("--start-over", "--topics", words));
-                case SAVE_AND_START_OVER ->
-                    lines.add("  To copy again, save what only the target has, delete the topic there, and run: "
-                            + command("--start-over", "--topics", words));
-                case ABANDON -> lines.add("  To leave it out: " + command("--abandon", "--topics", words));
-                case FORCE ->
-                    lines.add(
-                            "  To do so, repeat the command with " + (back ? "--roll-back" : "--finish") + " --force.");
-                case FINISH_GROUP ->
-                    lines.add("  To move the group: "
-                            + command("--finish", "--groups", CommandText.group(finding.group())));
-                case ROLL_BACK_GROUP ->
-                    lines.add("  To move the group back: "
-                            + command("--roll-back", "--groups", CommandText.group(finding.group())));
-                case END_COPY_BACK ->
-                    lines.add("  To end the copy back: " + command("--abandon", "--two-way", "--topics", words));
-                case NONE -> {}
-            }
-        });
-        return lines;
-    }
-
-    private String command(String... options) {
-        return TerminalText.escape(
-                new SuggestedCommand(List.of("kagami", "move"), List.of(), List.of("--dir", dir.toString()))
-                        .plusOptions(List.of(options))
-                        .line());
     }
 
     /** Prints the failure of a command that has not reached the copy, and returns the exit code. */

@@ -116,7 +116,8 @@ record Acceptance(MoveContext move, SourceReader source) {
         List<String> finished = twoWay ? back.candidates() : List.of();
         if (!names.isEmpty() || !finished.isEmpty()) {
             MoveContext forward = move.forward();
-            forward.adoptReceipts(() -> GroupReader.read(forward.source().wire(), group -> true));
+            new Switch(forward)
+                    .adoptReceipts(() -> GroupReader.read(forward.source().wire(), group -> true));
         }
         List<Finding> refusals = new ArrayList<>(there.differences(names));
         refusals.addAll(there.denials(names, false));

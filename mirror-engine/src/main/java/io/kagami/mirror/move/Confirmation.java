@@ -33,7 +33,7 @@ record Confirmation(MoveContext move, SourceReader source) {
     Optional<End> conclude(List<String> handedOver, Set<String> groups, boolean fresh) {
         boolean forces = move.request().has(Option.FORCE) && !fresh;
         List<String> earlier = move.finishedInScope();
-        move.adoptReceipts(source.watch()::dependentGroups);
+        new Switch(move).adoptReceipts(source.watch()::dependentGroups);
         List<Finding> failures = new ArrayList<>(confirm(handedOver, groups, earlier, forces));
         if (failures.isEmpty()
                 && source.topics().stream()
@@ -93,10 +93,11 @@ record Confirmation(MoveContext move, SourceReader source) {
             failures.addAll(compareGroups(handedOver, forces));
         }
         if (failures.stream().allMatch(failure -> failure.topic() != null && earlier.contains(failure.topic()))) {
-            move.finish(
-                    handedOver.stream().map(receipts::get).toList(),
-                    groups,
-                    source.watch().dependentGroups());
+            new Switch(move)
+                    .finish(
+                            handedOver.stream().map(receipts::get).toList(),
+                            groups,
+                            source.watch().dependentGroups());
         }
         move.stopFetching(Stream.concat(handedOver.stream(), earlier.stream()).toList());
         return failures;

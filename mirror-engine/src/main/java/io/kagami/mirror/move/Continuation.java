@@ -5,29 +5,23 @@ import io.kagami.mirror.move.StoredMove.Retention;
 import io.kagami.mirror.move.StoredMove.Stage;
 import io.kagami.mirror.move.StoredMove.Written;
 import io.kagami.mirror.source.TargetClient;
-import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.admin.ConfigCalls;
 import io.kagami.protocol.client.admin.ConfigEntry;
-import io.kagami.protocol.client.admin.LogCalls;
 import io.kagami.protocol.client.admin.MetadataCalls;
 import io.kagami.protocol.client.admin.OffsetQuery;
-import io.kagami.protocol.client.admin.Result;
-import io.kagami.protocol.client.blocking.Offsets;
 import io.kagami.protocol.move.Finding;
 import io.kagami.protocol.move.Finding.Code;
 import io.kagami.protocol.move.Finding.Fix;
 import io.kagami.protocol.move.MoveRequest.Option;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.config.TopicConfig;
@@ -46,13 +40,9 @@ record Continuation(MoveContext move) {
             AclOperation.DESCRIBE_CONFIGS,
             AclOperation.ALTER_CONFIGS,
             AclOperation.DELETE);
-    private static final int DELETE_MS = 30_000;
 
     /** The rest of a tombstone's life is left to the copy. */
     private static final double TOMBSTONE_SHARE = 0.9;
-
-    /** The size of a log is only estimated. */
-    private static final int SIZE_MARGIN = 2;
 
     /**
      * What a cluster lacks before a move can write to its topics. It only reads.
@@ -86,7 +76,7 @@ record Continuation(MoveContext move) {
                                 .noneMatch(right -> TargetClient.allows(onCluster, right)))) {
             needs.add("for markers, ALTER on the cluster, or CLUSTER_ACTION before Kafka 3.8");
         }
-        return needs;
+        return List.copyOf(needs);
     }
 
     /** The topics of the command whose writers have come to the source, and that nothing copies. */
@@ -124,7 +114,7 @@ record Continuation(MoveContext move) {
                             + target.cluster().servers()
                             + ". Give that cluster the same ACLs, or accept it with --no-acls"));
         }
-        return refusals;
+        return List.copyOf(refusals);
     }
 
     /** Why the logs do not continue each other. Kafka cannot truncate the target's. */
@@ -160,7 +150,7 @@ record Continuation(MoveContext move) {
                                 + before.finishOption() + " copies them"));
             }
         }
-        return refusals;
+        return List.copyOf(refusals);
     }
 
     /** Before their first push: drops what the node has of an earlier copy, and stores the retention that the push is about to turn off. */
@@ -248,62 +238,5 @@ record Continuation(MoveContext move) {
                     Fix.NONE));
         }
         return losses;
-    }
-
-    /** Deletes on the target what its own retention would have deleted, if the source has deleted it too. Returns the failures. */
-    List<Finding> expire() {
-        List<Finding> failures = new ArrayList<>();
-        Map<String, Relay.Topic> topics = move.relay().topics();
-        List<String> names = move.stored().topicsIn(Stage.COPYING).stream()
-                .filter(name -> move.stored().resumed().containsKey(name)
-                        && topics.getOrDefault(name, Relay.Topic.ABSENT).isSteady())
-                .toList();
-        if (names.isEmpty()) {
-            return failures;
-        }
-        ClusterMetadata metadata = move.target().existing(names);
-        Map<TopicPartition, Long> starts = new Offsets(move.target().wire()).starts(metadata);
-        for (String name : names) {
-            ClusterMetadata one = Side.only(metadata, name::equals);
-            Map<TopicPartition, Integer> leaders = Offsets.leaders(one);
-            expired(name, topics.get(name), one).forEach((partition, offset) -> {
-                if (offset > starts.getOrDefault(partition, Long.MAX_VALUE)) {
-                    Result<Void> result = move.target()
-                            .wire()
-                            .call(leaders.get(partition), LogCalls.deleteRecords(partition, offset, DELETE_MS));
-                    if (!result.ok()) {
-                        failures.add(Code.ERROR.of(
-                                name, "the target does not delete its expired records: " + result.reason()));
-                    }
-                }
-            });
-        }
-        return failures.stream().distinct().toList();
-    }
-
-    /** The push fails if the target starts above what the node knows the source to have deleted. */
-    private Map<TopicPartition, Long> expired(String name, Relay.Topic topic, ClusterMetadata metadata) {
-        Retention retention = move.stored().resumed().get(name).retention();
-        Map<TopicPartition, Long> firstKept = retention.ms() < 0
-                ? Map.of()
-                : new Offsets(move.target().wire())
-                        .list(metadata, OffsetQuery.committed(Math.max(0, Pauses.wallMs() - retention.ms())));
-        double bytesPerOffset = move.stored().topics().get(name).bytesPerOffset();
-        Map<TopicPartition, Long> expired = new HashMap<>();
-        for (MirrorPartitionDescription fetched : topic.fetched()) {
-            TopicPartition partition = new TopicPartition(name, fetched.partition());
-            long end = topic.confirmedOffset(fetched.partition());
-            long byTime = firstKept.getOrDefault(partition, 0L);
-            long bySize =
-                    retention.bytes() < 0 ? 0 : end - Math.round(SIZE_MARGIN * (retention.bytes() / bytesPerOffset));
-            expired.put(
-                    partition,
-                    Collections.min(List.of(
-                            Math.max(byTime < 0 ? end : byTime, bySize),
-                            end,
-                            fetched.sourceStartOffset(),
-                            fetched.destinationStartOffset())));
-        }
-        return expired;
     }
 }

@@ -36,6 +36,7 @@ final class Finish {
 
     private final MoveContext move;
     private final SourceReader source;
+    private final GroupChoice choice;
     private final GroupSwitch groups;
     private final boolean force;
 
@@ -57,11 +58,16 @@ final class Finish {
         this.reportedGaps = gaps(move.stored(), move.stored().topicsIn(Stage.COPYING)).stream()
                 .map(Finding::topic)
                 .toList();
-        this.groups = new GroupSwitch(move, source, this::unacceptedGaps);
+        this.choice = new GroupChoice(move, source);
+        this.groups = new GroupSwitch(move, source, choice, this::unacceptedGaps);
     }
 
-    GroupSwitch groups() {
-        return groups;
+    GroupChoice choice() {
+        return choice;
+    }
+
+    Set<String> movedGroups() {
+        return groups.moved();
     }
 
     Reply askOperator() {
@@ -121,10 +127,10 @@ final class Finish {
         writable.addAll(wanted);
         Predicate<String> stays = move.staying(name -> writable.contains(name) || move.isExcluded(name));
         Applications all = move.applications(listing);
-        List<Finding> refusals = new ArrayList<>(groups.refusals(wanted, all, stays));
-        Set<String> required = groups.required(wanted);
+        List<Finding> refusals = new ArrayList<>(choice.refusals(wanted, all, stays));
+        Set<String> required = choice.required(wanted);
         Applications others = all.without(name -> stored.hasMovedByItself(name) || required.contains(name));
-        refusals.addAll(others.without(groups.optional(wanted)::contains).split(wanted, stays));
+        refusals.addAll(others.without(choice.optional(wanted)::contains).split(wanted, stays));
         // Either half of an exactly-once application may be the one that moves.
         Set<String> unknown = new TreeSet<>();
         if (!required.stream().allMatch(stored::hasMovedByItself)) {

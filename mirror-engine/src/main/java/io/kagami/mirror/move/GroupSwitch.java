@@ -8,9 +8,7 @@ import io.kagami.protocol.move.MoveRequest.Option;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -19,17 +17,9 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
-import java.util.function.Predicate;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 
-/**
- * Moves groups by themselves, while the topics that they read are still copied. A finish of those topics then leaves their offsets alone.
- *
- * <p>A command moves the groups that it names. It also answers for the earlier ones that use its topics, because their command may have died, or their
- * application may have returned to the source.
- */
+/** Moves the groups of a {@link GroupChoice}, even while the topics that they read are still copied. A finish of those leaves their offsets alone. */
 final class GroupSwitch {
     /** The node may have been about to begin fillers when it learned of the readers. */
     private static final long SETTLE_MS = 1_000;
@@ -56,72 +46,28 @@ final class GroupSwitch {
     private final MoveContext move;
     private final StoredMove stored;
     private final SourceReader source;
+    private final GroupChoice choice;
     private final TargetMarkers markers;
     private final Function<List<String>, List<Finding>> gaps;
     private final boolean force;
-
-    private final boolean twoWay;
-
-    /** The optional groups that nothing refuses. */
-    private final Set<String> movable = new HashSet<>();
 
     /** By group, the offsets that the last {@link #await} has found for the target. */
     private final Map<String, Map<TopicPartition, Long>> given = new HashMap<>();
 
     private Set<String> moved = Set.of();
 
-    /** By group, the topics that its application writes. */
-    private final Map<String, List<String>> writes = new HashMap<>();
-
     /** By topic, since when it has been fit for readers. */
     private final Map<String, Long> steadySinceMs = new HashMap<>();
 
     /** @param gaps the refusals for the topics that lack records */
-    GroupSwitch(MoveContext move, SourceReader source, Function<List<String>, List<Finding>> gaps) {
+    GroupSwitch(MoveContext move, SourceReader source, GroupChoice choice, Function<List<String>, List<Finding>> gaps) {
         this.gaps = gaps;
         this.move = move;
         this.stored = move.stored();
         this.source = source;
         this.markers = new TargetMarkers(move.source(), move.target());
         this.force = move.request().has(Option.FORCE);
-        this.twoWay = move.request().has(Option.TWO_WAY);
-    }
-
-    /** Whether a finish of these topics has any group that moves, or stays, by itself. */
-    boolean isNeeded(List<String> finishing) {
-        return !required(finishing).isEmpty() || (twoWay && !finishing.isEmpty());
-    }
-
-    /** Those that must be on the target when these topics finish. */
-    Set<String> required(Collection<String> finishing) {
-        Set<String> groups = new TreeSet<>(move.request().groups());
-        stored.groups().forEach((name, group) -> {
-            if (group.byItself() && !twoWay && !Collections.disjoint(group.joined(), finishing)) {
-                groups.add(name);
-            }
-        });
-        if (source.watch().groups() != null) {
-            source.watch().groups().groups().forEach((name, group) -> {
-                boolean writer = !Collections.disjoint(writes.getOrDefault(name, List.of()), finishing);
-                // A handover sets only the offsets in its own topics, and takes those that the group has left on the
-                // target for a trial.
-                boolean continued = group.topics().stream()
-                        .anyMatch(topic -> stored.resumed().containsKey(topic)
-                                || stored.opposite().topics().containsKey(topic));
-                if (twoWay ? writer : continued && (writer || !Collections.disjoint(group.topics(), finishing))) {
-                    groups.add(name);
-                }
-            });
-        }
-        return groups;
-    }
-
-    /** With {@code --two-way}, the other groups of these topics. Each moves if it has stopped and nothing refuses it, and otherwise stays. */
-    Set<String> optional(Collection<String> finishing) {
-        Set<String> groups =
-                new TreeSet<>(twoWay ? source.watch().groups().within(finishing).keySet() : Set.of());
-        groups.removeAll(required(finishing));
-        return groups;
+        this.choice = choice;
     }
 
     /** Those whose offsets the last {@link #set} has found on the target. */
@@ -129,92 +75,13 @@ final class GroupSwitch {
         return moved;
     }
 
-    /**
-     * Why a required group cannot run on the target.
-     *
-     * @param stays whether a topic will not be writable there, without the operator having said so
-     */
-    List<Finding> refusals(List<String> finishing, Applications applications, Predicate<String> stays) {
-        Set<String> copied = stored.copiedTopics();
-        applications.all().stream()
-                .filter(application -> application.group() != null)
-                .forEach(application -> writes.put(application.group(), List.copyOf(application.writes())));
-        optional(finishing).stream()
-                .filter(name -> refusals(name, copied, stays).isEmpty())
-                .forEach(movable::add);
-        return required(finishing).stream()
-                .filter(name -> move.request().groups().contains(name) || !hasSwitched(name))
-                .flatMap(name -> refusals(name, copied, stays).stream())
-                .toList();
-    }
-
-    private boolean hasSwitched(String group) {
-        return stored.groups().getOrDefault(group, StoredMove.Group.NEW).switched();
-    }
-
-    private List<Finding> refusals(String name, Set<String> copied, Predicate<String> stays) {
-        GroupReader.Group group = source.watch().groups().get(name);
-        String named = "the group " + Printable.of(name);
-        List<String> missing = group.topics().stream()
-                .filter(topic -> !copied.contains(topic) && !move.isExcluded(topic))
-                .sorted()
-                .toList();
-        List<String> written =
-                writes.getOrDefault(name, List.of()).stream().filter(stays).toList();
-        if (group.topics().stream().noneMatch(stored::knows)) {
-            return stored.groups().containsKey(name)
-                    ? List.of()
-                    : List.of(
-                            Code.NO_GROUP.of(
-                                    null,
-                                    named
-                                            + " has neither offsets nor members in the source's topics of this move. Check --groups"));
-        } else if (!Relay.canExclude(name)) {
-            return List.of(Code.ERROR.of(null, named + " has too long a name to move by itself"));
-        } else if (!written.isEmpty()) {
-            return List.of(
-                    Code.APPLICATION_SPLIT.of(
-                            null,
-                            "the application of " + named + " writes to " + Printable.list(written, Printable::of, 20)
-                                    + ", and nobody may write to the target's topic before it has finished. Add those to --topics"));
-        }
-        return missing.isEmpty()
-                ? List.of()
-                : List.of(Code.APPLICATION_SPLIT.of(
-                        null,
-                        named + " also reads " + Printable.list(missing, Printable::of, 20)
-                                + ", which nothing copies to the target. "
-                                + (missing.stream().allMatch(stored::knows)
-                                        ? "Add those to --topics, or finish them with --two-way"
-                                        : "Add those to the move")
-                                + ", or name them in --exclude if it does not need them"));
-    }
-
-    /** The topics that the groups read which have yet to move. Their fillers must be gone, so their copy must have caught up. */
-    Set<String> neededTopics(List<String> finishing) {
-        if (!move.request().finishes()) {
-            return Set.of();
-        }
-        source.refreshGroups(false);
-        return topicsOf(required(finishing).stream()
-                .filter(name -> move.request().groups().contains(name) || !hasSwitched(name))
-                .toList());
-    }
-
-    private SortedSet<String> topicsOf(Collection<String> groups) {
-        return groups.stream()
-                .flatMap(name -> source.watch().groups().get(name).topics().stream())
-                .filter(stored.copiedTopics()::contains)
-                .collect(Collectors.toCollection(TreeSet::new));
-    }
-
     /** By the last reading of the source's groups. Once nothing keeps them from moving, it stores them, so that no handover sets their offsets. */
     Readiness await(Collection<String> finishing) {
-        Set<String> groups = required(finishing);
-        Set<String> optional = optional(finishing);
-        optional.stream().filter(Relay::canExclude).forEach(this::store);
+        Set<String> groups = choice.required(finishing);
+        Set<String> optional = choice.optional(finishing);
+        store(optional.stream().filter(Relay::canExclude).toList());
         optional.removeAll(source.watch().running(optional, !force));
-        optional.removeIf(name -> !movable.contains(name) || !isReadable(name, finishing));
+        optional.removeIf(name -> !choice.mayMove(name, finishing));
         groups.addAll(optional);
         if (groups.isEmpty()) {
             return Readiness.READY;
@@ -224,8 +91,9 @@ final class GroupSwitch {
         List<Finding> delays = new ArrayList<>();
         SortedMap<String, GroupPlace> due = new TreeMap<>();
         Set<String> ready = new TreeSet<>();
+        Set<String> copied = stored.copiedTopics();
         for (String name : groups) {
-            GroupPlace place = stored.place(name, source.watch().groups(), onTarget, stored.copiedTopics());
+            GroupPlace place = stored.place(name, source.watch().groups(), onTarget, copied);
             boolean forces = force && move.request().groups().contains(name);
             if (optional.contains(name) && place.verdict() != GroupPlace.Verdict.MOVABLE) {
                 continue;
@@ -246,7 +114,7 @@ final class GroupSwitch {
         }
         due.forEach((name, place) ->
                 CopyStarts.unread(stored.starts(), name, place.source()).ifPresent(refusals::add));
-        SortedSet<String> read = topicsOf(due.keySet());
+        SortedSet<String> read = choice.topicsOf(due.keySet());
         read.retainAll(Set.copyOf(stored.topicsIn(Stage.COPYING)));
         refusals.addAll(gaps.apply(List.copyOf(read)));
         if (!source.watch().knows(due.keySet())) {
@@ -260,7 +128,7 @@ final class GroupSwitch {
                                 null,
                                 "the copy to the source has not confirmed what the group " + Printable.of(name)
                                         + " has read"))));
-        SortedSet<String> early = topicsOf(
+        SortedSet<String> early = choice.topicsOf(
                 due.keySet().stream().filter(name -> !due.get(name).switched()).toList());
         early.removeIf(name -> !read.contains(name) || finishing.contains(name));
         refusals.addAll(markers.readerRefusals(early));
@@ -269,26 +137,13 @@ final class GroupSwitch {
         }
         Readiness readiness = new Readiness(ready, due, refusals, source.watch().running(due.keySet(), !force), delays);
         if (readiness.isReady()) {
-            ready.forEach(this::store);
+            store(ready);
         }
         return readiness;
     }
 
-    /** An optional group does not wait for a further topic's copy. */
-    private boolean isReadable(String group, Collection<String> finishing) {
-        return topicsOf(List.of(group)).stream()
-                .allMatch(name -> finishing.contains(name)
-                        || !stored.isIn(name, Stage.COPYING)
-                        || stored.topics().get(name).read());
-    }
-
-    private void store(String name) {
-        move.changeGroup(name, group -> group.joining(joinedTopics(name)));
-    }
-
-    private List<String> joinedTopics(String group) {
-        return Stream.concat(topicsOf(List.of(group)).stream(), writes.getOrDefault(group, List.of()).stream())
-                .toList();
+    private void store(Collection<String> names) {
+        move.changeGroups(names, (name, group) -> group.joining(choice.joinedTopics(name)));
     }
 
     private static Finding ofGroup(StatusCode code, String group) {
@@ -329,14 +184,21 @@ final class GroupSwitch {
         return delays;
     }
 
+    private static boolean keepsOffsets(GroupPlace place) {
+        return place.verdict() == GroupPlace.Verdict.ON_BOTH || place.verdict() == GroupPlace.Verdict.NEVER_LEFT;
+    }
+
     /** Sets the offsets of ready groups. Returns whether a later reading of the source shows that they were the last ones. */
     boolean set(Readiness readiness) {
         moved = readiness.groups();
-        readiness.due().forEach((name, place) -> {
-            boolean keeps =
-                    place.verdict() == GroupPlace.Verdict.ON_BOTH || place.verdict() == GroupPlace.Verdict.NEVER_LEFT;
-            move.changeGroup(name, group -> group.leaving(place.source(), keeps ? Map.of() : place.target()));
-            if (!keeps && !place.source().isEmpty()) {
+        Map<String, GroupPlace> due = readiness.due();
+        move.changeGroups(
+                due.keySet(),
+                (name, group) -> group.leaving(
+                        due.get(name).source(),
+                        keepsOffsets(due.get(name)) ? Map.of() : due.get(name).target()));
+        due.forEach((name, place) -> {
+            if (!keepsOffsets(place) && !place.source().isEmpty()) {
                 boolean share = source.watch().groups().get(name).share();
                 new GroupCopy(move, name, share).set(place, given.get(name));
                 if (!given.get(name).equals(place.source())) {
@@ -353,9 +215,10 @@ final class GroupSwitch {
             return true;
         }
         GroupReader.Listing after = source.readGroups();
+        Set<String> copied = stored.copiedTopics();
         return source.watch().running(readiness.due().keySet(), !force).isEmpty()
                 && readiness.due().keySet().stream()
-                        .noneMatch(name -> stored.place(name, after, GroupReader.Listing.NONE, stored.copiedTopics())
+                        .noneMatch(name -> stored.place(name, after, GroupReader.Listing.NONE, copied)
                                 .hasCommittedSince());
     }
 }

@@ -31,9 +31,9 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
@@ -345,18 +345,25 @@ final class MoveContext {
     }
 
     /** The node must know a group that moves by itself before it hands over any topic. */
-    void changeGroup(String name, UnaryOperator<StoredMove.Group> change) {
-        StoredMove.Group after = change.apply(stored.groups().getOrDefault(name, StoredMove.Group.NEW));
-        if (!after.equals(stored.groups().put(name, after))) {
-            store();
+    void changeGroups(Collection<String> names, BiFunction<String, StoredMove.Group, StoredMove.Group> change) {
+        boolean changed = false;
+        for (String name : names) {
+            StoredMove.Group after = change.apply(name, stored.groups().getOrDefault(name, StoredMove.Group.NEW));
+            changed |= !after.equals(stored.groups().put(name, after));
         }
-        relay().configure(stored);
+        if (changed) {
+            store();
+            relay().configure(stored);
+        }
     }
 
     /** From now on, the target gets no record in these topics that the source lacks. */
     void admitReaders(Collection<String> topics) {
-        topics.forEach(name -> change(name, StoredMove.Topic::withReaders));
-        relay().configure(stored);
+        if (!topics.stream().allMatch(name -> stored.topics().get(name).read())) {
+            topics.forEach(name -> stored.topics().compute(name, (same, topic) -> topic.withReaders()));
+            store();
+            relay().configure(stored);
+        }
     }
 
     /** Warns of records or offsets that the target lacks, and keeps that for the topic's receipt. */
@@ -365,67 +372,10 @@ final class MoveContext {
         warn(List.of(loss));
     }
 
-    /**
-     * Their applications can start on the target, whatever else the command reports.
-     *
-     * @param groups those that move by themselves
-     * @param others as the source has them
-     */
-    void finish(List<Receipt> receipts, Set<String> groups, GroupReader.Listing others) {
-        List<String> topics = receipts.stream().map(Receipt::topic).toList();
-        if (!topics.isEmpty() || !groups.isEmpty()) {
-            createAcls(topics);
-            movedGroups = groups.stream()
-                    .filter(name -> request.groups().contains(name)
-                            || !stored.groups().get(name).switched())
-                    .toList();
-            groups.forEach(this::switchGroup);
-            noteSwitch(receipts, others);
-            stored.opposite().setStage(topics, Stage.RETURNED);
-            if (request.has(Option.TWO_WAY)) {
-                topics.forEach(stored.opposite()::resume);
-            }
-            store();
-            finished.addAll(topics);
-        }
-    }
-
-    private void switchGroup(String name) {
-        StoredMove.Group group = stored.groups().computeIfPresent(name, (same, before) -> before.afterSwitch());
-        if (group != null) {
-            stored.opposite().groups().computeIfPresent(name, (same, before) -> before.afterReturn(group.joined()));
-        }
-    }
-
-    /** A directory of format 10 has the end offsets only in its node. Its late commits count from now. */
-    void adoptReceipts(Supplier<GroupReader.Listing> groups) {
-        List<String> topics = stored.topicsIn(Stage.FINISHED).stream()
-                .filter(name -> stored.topics().get(name).finishedEnds().isEmpty())
-                .toList();
-        if (!topics.isEmpty()) {
-            noteSwitch(
-                    topics.stream()
-                            .map(relay().receipts()::get)
-                            .filter(Objects::nonNull)
-                            .toList(),
-                    groups.get());
-            store();
-        }
-    }
-
-    private void noteSwitch(List<Receipt> receipts, GroupReader.Listing groups) {
-        receipts.forEach(receipt -> stored.topics()
-                .compute(
-                        receipt.topic(),
-                        (name, topic) -> topic.finishedAt(receipt.endOffsets(), receipt.stoppedAtMs())));
-        groups.offsets(receipts.stream().map(Receipt::topic).toList())
-                .forEach((name, offsets) -> stored.groups()
-                        .put(
-                                name,
-                                stored.groups()
-                                        .getOrDefault(name, StoredMove.Group.NEW)
-                                        .leaving(offsets, Map.of())
-                                        .afterSwitch()));
+    /** For the outcome. */
+    void onSwitch(List<String> topics, List<String> groups) {
+        finished.addAll(topics);
+        movedGroups = groups;
     }
 
     /** @param finishing topics that count as finished */

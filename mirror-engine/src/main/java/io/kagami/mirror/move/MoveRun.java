@@ -71,7 +71,7 @@ final class MoveRun implements Steps<MoveState> {
                 yield state.afterPreparation(move.process().isFollowed(), Pauses.nowMs());
             }
             case COPY ->
-                copy.read(state.awaitsApplications(), finish.groups()::neededTopics, finish.groups()::isNeeded)
+                copy.read(state.awaitsApplications(), finish.choice()::neededTopics, finish.choice()::isNeeded)
                         .map(copied -> state.afterCopy(copied, move.view().mayPrompt(), Pauses.nowMs()))
                         .orElseGet(() -> state.again(Pauses.nowMs()));
             case WATCH -> {
@@ -94,7 +94,7 @@ final class MoveRun implements Steps<MoveState> {
             case MOVE_GROUPS -> state.afterGroups(finish.moveGroups(wanted), Pauses.nowMs());
             case CONFIRM ->
                 state.afterConfirmation(
-                        confirmation.conclude(wanted, finish.groups().moved(), finish.hasHandedOver()), Pauses.nowMs());
+                        confirmation.conclude(wanted, finish.movedGroups(), finish.hasHandedOver()), Pauses.nowMs());
             case GIVE_UP ->
                 state.afterGivingUp(late.giveUpAll(state.end().errors().getFirst()), Pauses.nowMs());
             case END -> throw new IllegalStateException("The move has ended");

@@ -261,12 +261,24 @@ final class StoredMove {
         return opposite.isIn(topic, Stage.COPYING, Stage.REOPENED, Stage.STARTING_OVER);
     }
 
+    private boolean isWritable(String topic) {
+        return isIn(topic, Stage.FINISHED)
+                || (opposite.topics.containsKey(topic) && !opposite.isIn(topic, Stage.FINISHED, Stage.RETURNED));
+    }
+
+    /** Whether the target has the topic, or is getting it. */
+    boolean isCopied(String topic) {
+        return isWritable(topic) || isIn(topic, Stage.COPYING, Stage.REOPENED);
+    }
+
     /** Those whose writers are on the target. */
     Set<String> writableTopics() {
-        return Stream.concat(
-                        topicsIn(Stage.FINISHED).stream(),
-                        opposite.topics.keySet().stream()
-                                .filter(name -> !opposite.isIn(name, Stage.FINISHED, Stage.RETURNED)))
+        return where(this::isWritable);
+    }
+
+    private Set<String> where(Predicate<String> test) {
+        return Stream.concat(topics.keySet().stream(), opposite.topics.keySet().stream())
+                .filter(test)
                 .collect(Collectors.toCollection(HashSet::new));
     }
 
@@ -379,9 +391,7 @@ final class StoredMove {
 
     /** Those that the target has, or is getting. */
     Set<String> copiedTopics() {
-        Set<String> copied = writableTopics();
-        copied.addAll(topicsIn(Stage.COPYING));
-        return copied;
+        return where(this::isCopied);
     }
 
     List<String> topicsIn(Stage stage) {

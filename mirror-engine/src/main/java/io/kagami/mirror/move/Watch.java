@@ -47,7 +47,7 @@ final class Watch {
                 EXPIRE_EVERY_MS,
                 () -> ofExpiry = Stream.of(move, reversed)
                         .filter(direction -> direction.stored().hasOpenTopics())
-                        .flatMap(direction -> direction.worded(new Continuation(direction).expire()).stream())
+                        .flatMap(direction -> direction.worded(new TargetRetention(direction).apply()).stream())
                         .toList());
         readings.run(
                 READ_EVERY_MS,
@@ -59,7 +59,7 @@ final class Watch {
 
     private void read(List<Finding> ofCopy) {
         source.readAll();
-        move.adoptReceipts(source.watch()::dependentGroups);
+        new Switch(move).adoptReceipts(source.watch()::dependentGroups);
         List<Finding> problems = new ArrayList<>(ofCopy);
         MoveStatus status = reader.read(
                 Applications.NONE,
