@@ -57,6 +57,7 @@ final class Finish {
         this.force = move.request().has(Option.FORCE);
         this.reportedGaps = gaps(move.stored(), move.stored().topicsIn(Stage.COPYING)).stream()
                 .map(Finding::topic)
+                .filter(topic -> !move.stored().unseen().contains(topic))
                 .toList();
         this.choice = new GroupChoice(move, source);
         this.groups = new GroupSwitch(move, source, choice, this::unacceptedGaps);
@@ -113,6 +114,9 @@ final class Finish {
         GroupSwitch.Readiness named = refusals.isEmpty() ? groups.await(wanted) : GroupSwitch.Readiness.READY;
         refusals.addAll(named.refusals());
         if (!refusals.isEmpty()) {
+            if (move.stored().unseen().removeIf(topic -> refusals.stream().anyMatch(refusal -> refusal.fix() == Fix.FORCE && topic.equals(refusal.topic())))) {
+                move.store();
+            }
             return MoveState.Applications.refused(refusals);
         }
         Users users = source.users(active, !force).withGroups(named.running());

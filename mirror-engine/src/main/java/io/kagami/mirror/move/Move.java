@@ -102,6 +102,7 @@ public final class Move implements Mover {
 
     private Outcome takeSteps(MoveContext move, BooleanSupplier cancelled) {
         try {
+            move.turn().take();
             End end = awaitEnd(move, cancelled);
             Outcome outcome = move.outcome(end);
             if (!outcome.receipts().isEmpty()) {

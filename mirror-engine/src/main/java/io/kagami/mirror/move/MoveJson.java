@@ -49,9 +49,9 @@ record MoveJson(
             Map<String, Topic> topics,
             Map<String, List<Long>> starts,
             Map<String, Resumption> resumed,
-            Map<String, Group> groups) {
+            Map<String, Group> groups, List<String> unseen) {
         Direction(StoredMove state) {
-            this(state.topics(), state.starts(), state.resumed(), state.groups());
+            this(state.topics(), state.starts(), state.resumed(), state.groups(), List.copyOf(state.unseen()));
         }
     }
 
@@ -104,6 +104,7 @@ record MoveJson(
     }
 
     private static void read(Object json, StoredMove state) {
+        state.unseen().addAll(words(json, "unseen"));
         each(
                 json,
                 "topics",

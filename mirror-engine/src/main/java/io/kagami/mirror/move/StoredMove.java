@@ -209,6 +209,7 @@ final class StoredMove {
     private final NavigableMap<String, Topic> topics = new TreeMap<>();
     private final Set<Acl> pendingAcls = new TreeSet<>();
 
+    private final Set<String> unseen = new TreeSet<>();
     private final Map<String, Resumption> resumed = new TreeMap<>();
     private final StoredMove opposite;
     private final boolean back;
@@ -234,6 +235,11 @@ final class StoredMove {
     /** The direction from the old cluster to the new. Only it has the route, the selection, the rate and the ACLs. */
     StoredMove forward() {
         return back ? opposite : this;
+    }
+
+    /** The topics with a loss that only a process without an operator has reported. */
+    Set<String> unseen() {
+        return unseen;
     }
 
     /** By topic. */

@@ -134,6 +134,22 @@ class FollowTest {
     }
 
     @Test
+    void forceAcceptsNoLossThatOnlyTheFollowingProcessHasSeen() {
+        simulate(world -> {
+            world.create(ORDERS, 1);
+            world.copyAll();
+            SourceLog log = world.old.log(ORDERS, 0);
+            world.old.produce(log, 2);
+            log.trim(log.end);
+            world.follow();
+            assertThat(problems(world)).containsExactly("RETENTION_GAP");
+
+            assertThat(errors(world.run(FINISH, FORCE))).containsExactly("RETENTION_GAP");
+            finished(world.run(FINISH, FORCE));
+        });
+    }
+
+    @Test
     void itOutlastsAnOutageAndAFailedTopic() {
         simulate(world -> {
             follow(world);
