@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.cli.ShellRun;
 import io.kagami.cli.view.ExitCode;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -105,6 +107,19 @@ class MoveCommandTest {
     @ValueSource(strings = {"--status --json", "--rate unlimited", "--finish --from 127.0.0.1:1 --to 127.0.0.1:2"})
     void theFollowerRunsTheOtherCommands(String options) {
         assertThat(run(dir, options)).isEqualTo(OF_FOLLOWER);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "http://127.0.0.1:"})
+    void noMoveBeginsWithAMetricsListenerThatIsInvalidOrTaken(String prefix) throws IOException {
+        Path other = dir.resolve("other");
+        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            String options = "--follow --from 127.0.0.1:%1$d --to 127.0.0.1:%1$d --topics t --metrics-listener %2$s%1$d"
+                    .formatted(taken.getLocalPort(), prefix);
+
+            assertThat(run(other, options)).isEqualTo(ExitCode.FAILED);
+        }
+        assertThat(other).doesNotExist();
     }
 
     @Test
