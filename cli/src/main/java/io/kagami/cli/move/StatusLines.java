@@ -51,10 +51,13 @@ record StatusLines(Screen screen, MoveStatus status, long nowMs) {
                 .filter(topic -> topic.stage() == MoveStatus.Stage.COPYING)
                 .map(MoveStatus.Topic::topic)
                 .collect(Collectors.toSet());
-        if (copying.isEmpty()) {
+        if (status.topics().stream().noneMatch(topic -> topic.stage().isCopied())) {
             return "has ended" + (status.followed() ? ", and its process still watches the source" : "");
         } else if (status.followed()) {
-            return "follows the source";
+            return "runs"
+                    + (status.bytesPerSecond() == null
+                            ? ""
+                            : " at up to " + Numbers.rate((double) status.bytesPerSecond()));
         }
         List<String> starving = status.groups().stream()
                 .filter(group -> group.cluster() != MoveStatus.Cluster.SOURCE)
@@ -83,7 +86,8 @@ record StatusLines(Screen screen, MoveStatus status, long nowMs) {
 
     static String counts(MoveStatus status) {
         long finished = status.topics().stream()
-                .filter(topic -> topic.stage() == MoveStatus.Stage.FINISHED)
+                .filter(topic ->
+                        topic.stage() == MoveStatus.Stage.FINISHED || topic.stage() == MoveStatus.Stage.TWO_WAY)
                 .count();
         long moved = status.groups().stream()
                 .filter(group -> group.cluster() == MoveStatus.Cluster.TARGET)
@@ -98,7 +102,7 @@ record StatusLines(Screen screen, MoveStatus status, long nowMs) {
             table.row(
                     topic.topic(),
                     word(topic.stage()),
-                    topic.stage() == MoveStatus.Stage.COPYING ? Numbers.count(topic.lag()) : "",
+                    topic.stage().isCopied() ? Numbers.count(topic.lag()) : "",
                     Printable.list(topic.writers(), this::writer, NAMES_MAX));
         }
         return table;
@@ -127,6 +131,6 @@ record StatusLines(Screen screen, MoveStatus status, long nowMs) {
     }
 
     private static String word(Enum<?> value) {
-        return value.name().toLowerCase(Locale.ROOT);
+        return value.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 }

@@ -99,9 +99,12 @@ class DemoIT {
                 .containsSubsequence(
                         "Move 6 topics",
                         "committed offset 10,250",
+                        "continued at offset 10,250 on the target",
                         "Moved 6 topics",
                         "The target has the same",
-                        "continued at offset 10,250");
+                        "Rolled back 1 topic",
+                        "The source has the same",
+                        "continued at offset 10,750 on the source");
     }
 
     @Test
@@ -143,8 +146,10 @@ class DemoIT {
                 .lines()
                 .filter(l -> l.strip().matches(".*\\s\\d[\\d,. ]*\\s.*\\b(yes|no)\\s*$"))
                 .toList();
-        assertThat(table).as("the table in %s", result.out()).isNotEmpty().allMatch(l -> l.strip()
-                .endsWith("yes"));
+        assertThat(table)
+                .as("the table in %s", result.out())
+                .isNotEmpty()
+                .allMatch(l -> l.strip().endsWith("yes"));
         assertThat(result.out()).contains("Every record batch is identical on source and destination");
     }
 }

@@ -20,16 +20,20 @@ import org.apache.kafka.common.protocol.ApiKeys;
 
 /** Gives the target the offsets and configs of one group that moves by itself. */
 record GroupCopy(MoveContext move, String name, boolean share) {
-    void set(GroupPlace place) {
+    /** @param offsets the source's, or lower ones where the group has read records that the target lacks */
+    void set(GroupPlace place, Map<TopicPartition, Long> offsets) {
         copyConfigs();
         Groups groups = new Groups(move.target().wire());
         if (!share) {
-            require(groups.commit(name, withMetadata(place.source())));
+            require(groups.commit(name, withMetadata(offsets)));
             return;
         }
-        require(groups.commit(name, true, withUnstarted(place)));
-        Map<TopicPartition, Long> advanced =
-                new ShareAcknowledgements(move, name).copy(place.source().keySet());
+        require(groups.commit(name, true, withUnstarted(offsets, place.target())));
+        Map<TopicPartition, Long> advanced = new ShareAcknowledgements(move, name)
+                .copy(offsets.keySet().stream()
+                        .filter(partition ->
+                                offsets.get(partition).equals(place.source().get(partition)))
+                        .collect(Collectors.toSet()));
         if (!advanced.isEmpty()) {
             require(groups.commit(name, true, advanced));
         }
@@ -42,12 +46,13 @@ record GroupCopy(MoveContext move, String name, boolean share) {
     }
 
     /** Kafka would start a share group at the end of a partition for which it has no offset. */
-    private Map<TopicPartition, Long> withUnstarted(GroupPlace place) {
-        Map<TopicPartition, Long> offsets = new HashMap<>(place.source());
+    private Map<TopicPartition, Long> withUnstarted(
+            Map<TopicPartition, Long> started, Map<TopicPartition, Long> found) {
+        Map<TopicPartition, Long> offsets = new HashMap<>(started);
         Set<String> topics =
                 offsets.keySet().stream().map(TopicPartition::topic).collect(Collectors.toSet());
         Offsets.leaders(move.target().existing(topics)).keySet().stream()
-                .filter(partition -> !place.target().containsKey(partition))
+                .filter(partition -> !found.containsKey(partition))
                 .forEach(partition -> offsets.putIfAbsent(partition, 0L));
         return offsets;
     }

@@ -27,7 +27,7 @@ public final class MoveProcess {
     }
 
     /** One command's place in the queue. Only its own thread uses it at a time. */
-    final class Turn implements AutoCloseable {
+    final class Turn {
         /** Completes when the turn ends. Null between two turns. */
         private CompletableFuture<Void> held;
 
@@ -41,8 +41,7 @@ public final class MoveProcess {
             }
         }
 
-        @Override
-        public void close() {
+        void close() {
             if (held != null) {
                 held.complete(null);
                 held = null;
@@ -53,6 +52,7 @@ public final class MoveProcess {
     private final MoveDirectory directory;
     private final StoredMove stored;
     private final BufferNode node;
+    private final BufferNode backNode;
     private final AtomicReference<CompletableFuture<Void>> lastTurn =
             new AtomicReference<>(CompletableFuture.completedFuture(null));
     private volatile boolean closed;
@@ -61,7 +61,8 @@ public final class MoveProcess {
     /** Null unless the process follows. */
     private volatile Reading reading;
 
-    MoveProcess(MoveDirectory directory, StoredMove stored, BufferNode node) {
+    MoveProcess(MoveDirectory directory, StoredMove stored, BufferNode node, BufferNode backNode) {
+        this.backNode = backNode;
         this.directory = directory;
         this.stored = stored;
         this.node = node;
@@ -71,12 +72,12 @@ public final class MoveProcess {
         return directory;
     }
 
-    StoredMove stored() {
-        return stored;
+    StoredMove stored(boolean back) {
+        return back ? stored.opposite() : stored;
     }
 
-    BufferNode node() {
-        return node;
+    BufferNode node(boolean back) {
+        return back ? backNode : node;
     }
 
     Turn newTurn() {
@@ -109,5 +110,6 @@ public final class MoveProcess {
     void close() {
         closed = true;
         node.close();
+        backNode.close();
     }
 }

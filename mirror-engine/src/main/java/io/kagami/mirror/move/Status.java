@@ -1,5 +1,6 @@
 package io.kagami.mirror.move;
 
+import io.kagami.mirror.core.ByteRate;
 import io.kagami.mirror.move.Applications.Application;
 import io.kagami.mirror.move.StoredMove.Stage;
 import io.kagami.mirror.move.core.End;
@@ -14,9 +15,11 @@ import io.kagami.protocol.move.MoveStatus.Writer;
 import io.kagami.protocol.move.Outcome.State;
 import io.kagami.protocol.move.Users;
 import io.kagami.protocol.status.CommandText;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -29,20 +32,16 @@ import org.apache.kafka.common.TopicPartition;
 
 /** Reads on both clusters where the topics and the applications are. It changes neither. */
 final class Status {
-    private static final long WATCH_EVERY_MS = 2_000;
-
     private final MoveContext move;
     private final StoredMove stored;
     private final SourceReader source;
-    private final Pace pace = new Pace();
-
-    /** The problems of the last reading, without their texts, whose figures change. */
-    private Set<Finding> known = Set.of();
+    private final TargetMarkers markers;
 
     Status(MoveContext move, SourceReader source) {
         this.move = move;
         this.stored = move.stored();
         this.source = source;
+        this.markers = new TargetMarkers(move.source(), move.target());
     }
 
     /** For {@code --status}. */
@@ -50,7 +49,7 @@ final class Status {
         if (stored.route() == null) {
             throw new Refused("The directory has no move.");
         }
-        source.refresh(stored.selection().filter().or(stored.topics()::containsKey), false);
+        source.refresh(stored.joins().or(stored::knows), false);
         Applications applications = move.applications(source.readGroups());
         Map<String, List<Writer>> writers = new SourceProducers(move.source())
                 .writers(
@@ -65,76 +64,93 @@ final class Status {
         return new End(State.STATUS, List.copyOf(stored.topics().keySet()), Users.NONE, problems, status);
     }
 
-    /** For {@code --follow}. It prints each problem when it begins, and leaves out what takes many requests. */
-    void watch(Copy copy) {
-        pace.run(WATCH_EVERY_MS, () -> {
-            source.readAll();
-            move.adoptReceipts(source.watch().dependentGroups());
-            List<Finding> problems = new ArrayList<>(copy.failures());
-            MoveStatus status = read(Applications.NONE, Map.of(), copy::lagMs, problems);
-            move.process()
-                    .onReading(
-                            new MoveProcess.Reading(status, problems, copy.failures(), copy.behind(), Pauses.nowMs()));
-            move.view()
-                    .warn(problems.stream()
-                            .filter(problem -> !known.contains(kind(problem)))
-                            .toList());
-            known = problems.stream().map(Status::kind).collect(Collectors.toSet());
-            if (copy.hasCaughtUp()) {
-                move.view().following(status);
-            }
-        });
-    }
-
-    private static Finding kind(Finding problem) {
-        return new Finding(problem.code(), problem.topic(), problem.group(), "", Fix.NONE);
-    }
-
-    /** @param problems gets those that the clusters show */
-    private MoveStatus read(
+    /**
+     * Leaves out what {@code applications} and {@code writers} lack, which takes many requests.
+     *
+     * @param problems gets those that the clusters show
+     */
+    MoveStatus read(
             Applications applications,
             Map<String, List<Writer>> writers,
             ToLongFunction<String> lagMs,
             List<Finding> problems) {
-        List<String> finished = stored.topicsIn(Stage.FINISHED);
-        Leftovers leftovers = new Leftovers(move, source);
-        problems.addAll(Finish.gaps(stored, stored.topicsIn(Stage.COPYING)));
-        problems.addAll(leftovers.lateWrites(finished));
-        problems.addAll(leftovers.lateCommits(finished, name -> true));
+        problems.addAll(leftovers());
+        Map<String, Long> lags = lags(problems);
+        if (!stored.opposite().topics().isEmpty() || !stored.opposite().groups().isEmpty()) {
+            MoveContext reversed = move.reversed();
+            SourceReader onTarget = new SourceReader(reversed.source(), group -> false);
+            onTarget.refresh(stored::knows, false);
+            onTarget.readGroups();
+            Status back = new Status(reversed, onTarget);
+            problems.addAll(reversed.worded(back.leftovers()));
+            lags.putAll(back.lags(problems));
+        }
         List<MoveStatus.Group> groups = groups(applications, problems);
-        Map<String, Long> lags = lags();
         List<MoveStatus.Topic> topics = stored.topics().keySet().stream()
-                .map(name -> switch (stored.topics().get(name).stage()) {
-                    case COPYING, REOPENED, STARTING_OVER ->
-                        new MoveStatus.Topic(
+                .map(name -> stage(name).isCopied()
+                        ? new MoveStatus.Topic(
                                 name,
-                                MoveStatus.Stage.COPYING,
+                                stage(name),
                                 lags.getOrDefault(name, -1L),
                                 lagMs.applyAsLong(name),
-                                writers.getOrDefault(name, List.of()));
-                    case FINISHED -> new MoveStatus.Topic(name, MoveStatus.Stage.FINISHED, 0, 0, List.of());
-                    case ABANDONED -> new MoveStatus.Topic(name, MoveStatus.Stage.ABANDONED, -1, -1, List.of());
-                })
+                                writers.getOrDefault(name, List.of()))
+                        : new MoveStatus.Topic(name, stage(name), -1, -1, List.of()))
                 .toList();
-        Applications onSource = applications.without(this::hasMovedByItself);
+        Applications onSource = applications.without(stored::hasMovedByItself);
         List<List<String>> together = onSource.sets(stored.topicsIn(Stage.COPYING), Application::writes).stream()
                 .filter(set -> set.size() > 1)
                 .toList();
-        return new MoveStatus(move.process().isFollowed(), topics, groups, together, next(onSource, groups, problems));
+        return new MoveStatus(
+                move.process().isFollowed(),
+                stored.bytesPerSecond() == ByteRate.UNLIMITED ? null : stored.bytesPerSecond(),
+                topics,
+                groups,
+                together,
+                next(onSource, groups, problems));
     }
 
-    private boolean hasMovedByItself(String group) {
-        return stored.movesByItself(group) && stored.groups().get(group).switched();
+    private MoveStatus.Stage stage(String topic) {
+        return switch (stored.topics().get(topic).stage()) {
+            case COPYING, REOPENED, STARTING_OVER -> MoveStatus.Stage.COPYING;
+            case FINISHED -> stored.isCopiedBack(topic) ? MoveStatus.Stage.TWO_WAY : MoveStatus.Stage.FINISHED;
+            case RETURNED -> MoveStatus.Stage.ROLLED_BACK;
+            case ABANDONED -> MoveStatus.Stage.ABANDONED;
+        };
     }
 
-    /** It omits a topic of which a partition does not respond. */
-    private Map<String, Long> lags() {
+    private List<Finding> leftovers() {
+        List<String> finished = stored.topicsIn(Stage.FINISHED);
+        Leftovers leftovers = new Leftovers(move, source);
+        return Stream.of(
+                        Finish.gaps(stored, stored.topicsIn(Stage.COPYING)),
+                        leftovers.lateWrites(finished),
+                        leftovers.lateCommits(finished, name -> true))
+                .flatMap(List::stream)
+                .toList();
+    }
+
+    /**
+     * It omits a topic of which a partition does not respond.
+     *
+     * @param problems gets the topics whose copy is longer than its source. The node first waits a minute for the source to catch up.
+     */
+    private Map<String, Long> lags(List<Finding> problems) {
         List<String> names = stored.topicsIn(Stage.COPYING);
         ClusterMetadata onTarget = move.target().existing(names);
         Set<TopicPartition> created = Offsets.leaders(onTarget).keySet();
         Map<TopicPartition, Long> copied = new Offsets(move.target().wire()).ends(onTarget);
-        Map<TopicPartition, Long> starts =
-                new Offsets(move.source().wire()).starts(move.source().existing(names));
+        ClusterMetadata onSource = move.source().existing(names);
+        Map<TopicPartition, Long> starts = new Offsets(move.source().wire()).starts(onSource);
+        Set<String> reported = problems.stream().map(Finding::topic).collect(Collectors.toCollection(HashSet::new));
+        new Offsets(move.source().wire()).ends(onSource).forEach((partition, end) -> {
+            if (copied.getOrDefault(partition, 0L) > end && reported.add(partition.topic())) {
+                problems.addAll(move.worded(List.of(new Finding(
+                        StatusCode.PUSH_FOREIGN_WRITE.name(),
+                        partition.topic(),
+                        "the target's topic ends beyond the source's, so a producer has written to the wrong cluster, or the source has lost records",
+                        Fix.SAVE_AND_START_OVER))));
+            }
+        });
         Map<String, Long> lags = new HashMap<>();
         source.watch().stableEnds(names).forEach((partition, end) -> {
             long from = Math.max(copied.getOrDefault(partition, 0L), starts.getOrDefault(partition, 0L));
@@ -148,7 +164,8 @@ final class Status {
 
     /** @param problems has the late commits, and gets the other groups that use the wrong cluster */
     private List<MoveStatus.Group> groups(Applications applications, List<Finding> problems) {
-        Set<String> copied = stored.copiedTopics();
+        Set<String> copied = stored.topics().keySet();
+        Set<String> oneWay = Set.copyOf(stored.oneWayTopics());
         Set<String> finished = Set.copyOf(stored.topicsIn(Stage.FINISHED));
         Map<String, GroupReader.Group> onSource = source.watch().groups().within(copied);
         Map<String, GroupReader.Group> onTarget =
@@ -159,8 +176,14 @@ final class Status {
         for (String name : union(onSource.keySet(), onTarget.keySet())) {
             GroupReader.Group old = onSource.getOrDefault(name, GroupReader.Group.NONE);
             GroupReader.Group next = onTarget.getOrDefault(name, GroupReader.Group.NONE);
-            boolean moved = hasMovedByItself(name) || finished.containsAll(old.topics());
-            boolean strays = moved ? !old.active().isEmpty() : !finished.containsAll(next.active());
+            boolean switched =
+                    stored.groups().getOrDefault(name, StoredMove.Group.NEW).switched();
+            boolean moved = stored.hasMovedByItself(name)
+                    || (!stored.hasReturned(name) && (switched ? finished : oneWay).containsAll(old.topics()));
+            boolean strays = moved
+                    ? !old.active().isEmpty()
+                    : !finished.containsAll(next.active())
+                            || (stored.hasReturned(name) && !next.active().isEmpty());
             if (strays && !late.contains(name)) {
                 problems.add(
                         moved
@@ -189,16 +212,18 @@ final class Status {
     /** Readers go first, because they stop nobody else. */
     private List<String> next(Applications onSource, List<MoveStatus.Group> groups, List<Finding> problems) {
         List<String> open = stored.topicsIn(Stage.COPYING);
-        if (!problems.isEmpty() || !stored.hasOpenTopics()) {
+        if (!problems.isEmpty() || !(stored.hasOpenTopics() || stored.opposite().hasOpenTopics())) {
             return List.of();
         } else if (!move.process().isFollowed()) {
             return List.of("--follow");
         }
+        Set<String> copied = stored.copiedTopics();
         List<MoveStatus.Group> waiting = groups.stream()
-                .filter(group -> group.cluster() == Cluster.SOURCE)
+                .filter(group -> group.cluster() == Cluster.SOURCE && copied.containsAll(group.topics()))
                 .toList();
+        List<String> unfit = markers.unfitForReaders(open);
         Optional<String> reader = waiting.stream()
-                .filter(group -> group.writes().isEmpty())
+                .filter(group -> group.writes().isEmpty() && Collections.disjoint(group.topics(), unfit))
                 .map(MoveStatus.Group::group)
                 .findFirst();
         if (reader.isPresent()) {
@@ -206,7 +231,9 @@ final class Status {
         } else if (open.isEmpty()) {
             return List.of();
         }
-        List<String> topics = onSource.sets(open, Application::writes).getFirst();
+        List<String> topics = onSource.sets(
+                        open, each -> Collections.disjoint(each.reads(), unfit) ? each.writes() : each.topics())
+                .getFirst();
         List<String> options = new ArrayList<>(List.of(
                 "--finish",
                 "--topics",

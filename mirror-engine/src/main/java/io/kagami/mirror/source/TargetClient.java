@@ -56,7 +56,7 @@ public record TargetClient(Flow flow, SourceCluster cluster, Map<String, String>
 
     /** Also verifies the cluster id, and refreshes the topic's leaders. */
     public CompletableFuture<ClusterMetadata> metadata(String topic) {
-        return flow.on(cluster.sharedMetadata(List.of(topic)));
+        return flow.on(cluster.forTopic(topic).sharedMetadata(List.of(topic)));
     }
 
     public <R> CompletableFuture<R> send(int node, Call<R> call) {
@@ -161,11 +161,6 @@ public record TargetClient(Flow flow, SourceCluster cluster, Map<String, String>
     public static Notice denied(List<AclOperation> operations, String topic) {
         return StatusCode.PUSH_DENIED.of(
                 "operations", Texts.named(operations, AclOperation::name), "resource", "topic " + topic);
-    }
-
-    public static Notice markersDenied() {
-        return StatusCode.PUSH_DENIED.of(
-                "operations", "ALTER (before Kafka 3.8, CLUSTER_ACTION)", "resource", "the cluster");
     }
 
     /** Whether a field of authorized operations has this one. A field that the target has not filled allows all. */

@@ -14,6 +14,7 @@ import io.kagami.protocol.move.Finding;
 import io.kagami.protocol.move.MoveStatus;
 import io.kagami.protocol.move.MoveStatus.Cluster;
 import io.kagami.protocol.move.MoveStatus.Stage;
+import io.kagami.protocol.move.MoveView.Event;
 import io.kagami.protocol.move.Outcome;
 import io.kagami.protocol.move.Selection;
 import io.kagami.sim.source.SourceLog;
@@ -199,6 +200,23 @@ class FollowTest {
     }
 
     @Test
+    void aTopicThatJoinsDoesNotBringBackTheFirstRate() {
+        simulate(world -> {
+            world.rate = 50_000L;
+            follow(world);
+            world.rate = 90_000L;
+            world.run();
+            world.rate = null;
+
+            world.create("later", 1);
+            world.simulated.sleep(15_000);
+
+            assertThat(world.follower.events).contains(Event.JOINED);
+            assertThat(world.run(STATUS).status().bytesPerSecond()).isEqualTo(90_000);
+        });
+    }
+
+    @Test
     void theRateIsRememberedAndALaterCommandChangesIt() {
         simulate(world -> {
             world.create(ORDERS, 1);
@@ -216,7 +234,7 @@ class FollowTest {
             assertThat(world.follower.reading().behind()).containsExactly(ORDERS);
 
             world.rate = Long.MAX_VALUE;
-            world.start();
+            assertThat(world.run().status().bytesPerSecond()).isNull();
             world.simulated.sleep(20_000);
             assertThat(world.next.log(ORDERS, 0).end).isEqualTo(log.end);
             assertThat(world.follower.reading().behind()).isEmpty();

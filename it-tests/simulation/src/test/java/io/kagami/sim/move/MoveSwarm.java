@@ -23,6 +23,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -54,7 +55,12 @@ final class MoveSwarm {
         ABANDONED,
         READER_BEFORE_ITS_TOPIC,
         GROUP_ON_BOTH_ACCEPTED,
-        FINISHED_BESIDE_FOLLOWER
+        FINISHED_BESIDE_FOLLOWER,
+        ROLLED_BACK,
+        ROLLBACK_REFUSED,
+        READER_STAYED,
+        FINISHED_AGAIN,
+        COMPACTED_WITHOUT_MARKERS
     }
 
     /** What a person does wrong. */
@@ -76,6 +82,10 @@ final class MoveSwarm {
     private final Set<Application> switching = new HashSet<>();
     private final List<Reader> readers = new ArrayList<>();
     private final boolean follows;
+
+    /** Whether the new cluster takes markers. If not, no application has transactions. */
+    private final boolean marks;
+
     private boolean accepted;
     private final MoveFaults faults;
     private final List<Fault> kinds;
@@ -92,11 +102,15 @@ final class MoveSwarm {
         this.kinds = Stream.concat(
                         Stream.of(pick(List.of(Fault.KILL, Fault.POWER_FAILURE)), pick(Fault.LATE)),
                         Stream.generate(() -> pick(List.of(Fault.values()))).limit(random.nextInt(1, 6)))
-                .toList();
+                .collect(Collectors.toCollection(ArrayList::new));
         this.hazard = random.nextBoolean() ? Hazard.NONE : pick(List.of(Hazard.values()));
         world.nextApis.replicationMsMax = pick(List.of(5, 50, 200));
         this.follows = random.nextBoolean();
-        simulated.describe(hazard + " " + kinds + (follows ? " followed" : ""));
+        this.marks = random.nextInt(4) > 0;
+        if (!marks) {
+            world.nextApis.denyCluster();
+        }
+        simulated.describe(hazard + " " + kinds + (follows ? " followed" : "") + (marks ? "" : " without markers"));
     }
 
     /** Returns the hash of the run. */
@@ -132,6 +146,50 @@ final class MoveSwarm {
             finish(applications);
         }
         applications.forEach(application -> world.audit.checkConfigs(application.topic));
+        if (random.nextBoolean()) {
+            rollBack(pick(applications));
+        }
+    }
+
+    /** The application returns to the old cluster, and then moves again. No forgotten client is left. */
+    private void rollBack(Application application) {
+        kinds.removeAll(Fault.LATE);
+        world.simulated.sleep(30_000);
+        String topic = application.topic;
+        List<Reader> own =
+                readers.stream().filter(reader -> reader.topic.equals(topic)).toList();
+        if (switching.add(application)) {
+            application.switchOver();
+        }
+        // A forgotten client may have used the old cluster after the last finish.
+        finish(applications);
+        boolean twoWay = follows && marks && random.nextBoolean();
+        world.simulated.sleep(random.nextInt(10_000));
+        world.simulated.scheduler().after(random.nextInt(8_000), application::stop);
+        own.stream().filter(reader -> !twoWay || random.nextBoolean()).forEach(Reader::stop);
+        Option[] options = twoWay ? new Option[] {Option.ROLL_BACK, Option.TWO_WAY} : new Option[] {Option.ROLL_BACK};
+        Optional<Outcome> last = Optional.empty();
+        for (int count = 0, faulty = random.nextInt(3);
+                last.filter(MoveSwarm::isComplete).isEmpty();
+                count++) {
+            Optional<Outcome> failed = last;
+            if (last.filter(outcome -> outcome.state() == State.REFUSED && has(outcome, Code.SOURCE_CHANGED))
+                    .isPresent()) {
+                require(world.audit.lacksLateRecords.contains(topic), Invariant.NO_NEEDLESS_FAILURE, failed::toString);
+                reached.accept(Reached.ROLLBACK_REFUSED);
+                return;
+            }
+            require(count <= faulty, () -> "A rollback without a fault ends with " + failed);
+            last = attempt(only(List.of(topic)), count < faulty, true, options);
+        }
+        reached.accept(Reached.ROLLED_BACK);
+        reach(Reached.READER_STAYED, !last.orElseThrow().staying().isEmpty());
+        switching.remove(application);
+        application.start(2_000);
+        own.forEach(Reader::resume);
+        world.simulated.sleep(random.nextInt(20_000));
+        finish(List.of(application));
+        reached.accept(Reached.FINISHED_AGAIN);
     }
 
     private void addApplication() {
@@ -143,9 +201,10 @@ final class MoveSwarm {
             world.old.log(topic, 0).appendCompacted(random.nextInt(50), 0, 0);
             world.old.produce(world.old.log(topic, 0));
         }
-        applications.add(new Application(world, topic, !compacted && random.nextBoolean()));
+        applications.add(new Application(world, topic, marks && !compacted && random.nextBoolean()));
         applications.getLast().start(pick(List.of(300, 2_000)));
-        for (int count = random.nextInt(3); count > 0; count--) {
+        reach(Reached.COMPACTED_WITHOUT_MARKERS, compacted && !marks);
+        for (int count = compacted && !marks ? 0 : random.nextInt(3); count > 0; count--) {
             readers.add(new Reader(world, topic + "-reader-" + count, topic));
             readers.getLast().start(world.old);
         }
@@ -255,9 +314,7 @@ final class MoveSwarm {
                 world.simulated.scheduler().after(random.nextInt(pick(List.of(1, 30_000))), application::switchOver);
             }
         }
-        readers.stream()
-                .filter(reader -> reader.hasReceipt() && !reader.runsOn(world.next))
-                .forEach(reader -> reader.start(world.next));
+        readers.stream().filter(Reader::hasReceipt).forEach(Reader::resume);
         Map.of(
                         Code.SOURCE_CHANGED, Reached.LATE_RECORDS_ACCEPTED,
                         Code.OFFSETS_DIFFER, Reached.OTHER_OFFSETS_ACCEPTED,
@@ -282,7 +339,8 @@ final class MoveSwarm {
                             error::toString);
                     startOver(error.topic());
                 }
-                case ABANDON -> require(false, Invariant.NO_NEEDLESS_FAILURE, error::toString);
+                case ABANDON, ROLL_BACK_GROUP, END_COPY_BACK ->
+                    require(false, Invariant.NO_NEEDLESS_FAILURE, error::toString);
                 case FINISH_GROUP -> moveAgain(error.group());
                 case NONE -> {
                     forces |= error.is(Code.SOURCE_CHANGED);
@@ -330,8 +388,10 @@ final class MoveSwarm {
         if (follows && accepted && !world.isFollowed()) {
             world.follow();
         }
-        boolean prompts =
-                selection.equals(Selection.NONE) && groups.isEmpty() && options.length == 1 && random.nextInt(4) == 0;
+        boolean prompts = selection.equals(Selection.NONE)
+                && groups.isEmpty()
+                && List.of(options).equals(List.of(Option.FINISH))
+                && random.nextInt(4) == 0;
         MoveWorld.Command command =
                 world.start(selection, groups, MoveWorld.TIMEOUT_MS, prompts ? new Option[0] : options);
         if (prompts) {
