@@ -114,7 +114,10 @@ final class Finish {
         GroupSwitch.Readiness named = refusals.isEmpty() ? groups.await(wanted) : GroupSwitch.Readiness.READY;
         refusals.addAll(named.refusals());
         if (!refusals.isEmpty()) {
-            if (move.stored().unseen().removeIf(topic -> refusals.stream().anyMatch(refusal -> refusal.fix() == Fix.FORCE && topic.equals(refusal.topic())))) {
+            if (move.stored()
+                    .unseen()
+                    .removeIf(topic -> refusals.stream()
+                            .anyMatch(refusal -> refusal.fix() == Fix.FORCE && topic.equals(refusal.topic())))) {
                 move.store();
             }
             return MoveState.Applications.refused(refusals);

@@ -368,7 +368,9 @@ final class MoveContext {
 
     /** Warns of records or offsets that the target lacks, and keeps that for the topic's receipt. */
     void lose(Finding loss) {
-        if (request.has(Option.FOLLOW) && stored.losses(List.of(loss.topic())).stream().noneMatch(earlier -> earlier.code().equals(loss.code()))) {
+        if (request.has(Option.FOLLOW)
+                && stored.losses(List.of(loss.topic())).stream()
+                        .noneMatch(earlier -> earlier.code().equals(loss.code()))) {
             stored.unseen().add(loss.topic());
         }
         change(loss.topic(), topic -> topic.withLoss(loss));

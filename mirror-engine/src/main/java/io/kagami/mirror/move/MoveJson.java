@@ -49,7 +49,8 @@ record MoveJson(
             Map<String, Topic> topics,
             Map<String, List<Long>> starts,
             Map<String, Resumption> resumed,
-            Map<String, Group> groups, List<String> unseen) {
+            Map<String, Group> groups,
+            List<String> unseen) {
         Direction(StoredMove state) {
             this(state.topics(), state.starts(), state.resumed(), state.groups(), List.copyOf(state.unseen()));
         }
