@@ -72,6 +72,13 @@ class MoveCommandTest {
                 "--status --follow",
                 "--status --rate 1M",
                 "--status --topics t",
+                "--roll-back",
+                "--roll-back --topics t --finish",
+                "--roll-back --topics t --start-over",
+                "--roll-back --topics t --dry-run",
+                "--roll-back --groups a --abandon",
+                "--two-way",
+                "--finish --two-way --start-over --topics t",
                 "--rate 200",
                 "--rate fast"
             })
@@ -81,7 +88,7 @@ class MoveCommandTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"--status", "--finish --groups a --topics t"})
+    @ValueSource(strings = {"--status", "--finish --groups a --topics t", "--roll-back --topics t"})
     void aCommandThatContinuesAMoveBeginsNone(String options) {
         Path other = dir.resolve("other");
 

@@ -68,6 +68,10 @@ class UpgradeOfMove {
                                 .offset());
                 assertThat(MoveRun.config(to, topic, "retention.ms")).isEqualTo("900000000");
             }
+
+            Fill.one(to, "finished", "copying");
+            move.run("--roll-back", "--topics", "all").finished();
+            assertMoved(to, from, "finished", "copying");
         }
     }
 }

@@ -64,7 +64,7 @@ class MovePlanTest {
         world.next.acls.setErrorCode(Errors.SECURITY_DISABLED.code());
     }
 
-    private static void allow(Source cluster, AclOperation operation) {
+    static void allow(Source cluster, AclOperation operation) {
         cluster.acls
                 .resources()
                 .add(new DescribeAclsResponseData.DescribeAclsResource()

@@ -3,6 +3,7 @@ package io.kagami.sim.move;
 import static io.kagami.protocol.move.MoveRequest.Option.ABANDON;
 import static io.kagami.protocol.move.MoveRequest.Option.FINISH;
 import static io.kagami.protocol.move.MoveRequest.Option.FORCE;
+import static io.kagami.protocol.move.MoveRequest.Option.NO_ACLS;
 import static io.kagami.protocol.move.MoveRequest.Option.ROLL_BACK;
 import static io.kagami.protocol.move.MoveRequest.Option.START_OVER;
 import static io.kagami.protocol.move.MoveRequest.Option.STATUS;
@@ -25,9 +26,12 @@ import io.kagami.sim.source.SourceLog;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -160,6 +164,33 @@ class RollbackTest {
             assertThat(world.receiptTopics()).isEmpty();
             finished(world.run(FINISH));
             assertThat(errors(world.rollBack(TOPICS))).containsExactly("TARGET_DENIES");
+        });
+    }
+
+    @Test
+    void protectedRecordsDoNotReturnToAnOpenClusterUnasked() {
+        simulate(world -> {
+            moved(world);
+            MovePlanTest.allow(world.next, AclOperation.READ);
+            world.old.acls.setErrorCode(Errors.SECURITY_DISABLED.code());
+
+            assertThat(errors(world.rollBack(TOPICS))).containsExactly("ACLS_MISSING");
+            assertThat(errors(world.run(TOPICS, FINISH, TWO_WAY))).containsExactly("ACLS_MISSING");
+            finished(world.rollBack(TOPICS, NO_ACLS));
+        });
+    }
+
+    @Test
+    @Tag("full")
+    void manyGroupsReturnAtOnce() {
+        simulate(world -> {
+            moved(world);
+            List<String> groups = IntStream.range(0, 1_500).mapToObj(number -> "org.example.team-" + number + ".orders").toList();
+            groups.forEach(group -> world.next.groups.commit(group, TOPIC, 0, 2, -1));
+
+            assertThat(finished(world.rollBack(TOPICS)).groups()).containsAll(groups);
+
+            assertThat(groups).allMatch(group -> offset(world.old, group, TOPIC, 0) == 2);
         });
     }
 
