@@ -21,6 +21,7 @@ import org.apache.kafka.common.TopicPartition;
 record KafkaMove(Demo.Plan plan, Wire source, Wire target, Screen screen, Steps steps) {
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
     private static final String GROUP = "billing";
+    private static final String TOPICS_OF_GROUP = "orders,payments";
     private static final int LATER_RECORDS = 500;
     private static final int UNREAD_RECORDS = 250;
     private static final int CAUGHT_UP = 3;
@@ -50,9 +51,9 @@ record KafkaMove(Demo.Plan plan, Wire source, Wire target, Screen screen, Steps 
 
         requireSameRecords("target");
 
-        steps.begin("Producing and consuming on the target, and rolling " + ORDERS.topic() + " back");
+        steps.begin("Producing and consuming on the target, and rolling " + GROUP + " back with its topics");
         long later = use(target);
-        List<String> rollback = move(ExitCode.DONE, "--roll-back", "--topics", ORDERS.topic());
+        List<String> rollback = move(ExitCode.DONE, "--roll-back", "--topics", TOPICS_OF_GROUP);
         steps.done("Rolled back, with the " + LATER_RECORDS + " records that only the target had");
         quote(rollback);
         requireSameRecords("source");

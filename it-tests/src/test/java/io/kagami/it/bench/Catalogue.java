@@ -27,7 +27,7 @@ final class Catalogue {
         rows.addAll(LinkRow.all());
         rows.addAll(PushRow.ALL);
         rows.addAll(List.of(PushHolesRow.SPARSE, PushHolesRow.TRANSACTIONS));
-        rows.addAll(List.of(MoveRow.NONE, MoveRow.ZSTD, MovePauseRow.SMALL, MovePauseRow.USUAL, MovePauseRow.LARGE));
+        rows.addAll(List.of(MoveRow.NONE, MoveRow.ZSTD, MoveRow.WIDE, new MoveWavesRow()));
         rows.add(new VerifyRow());
         rows.add(new ScrubRow());
         rows.add(new KillRow());

@@ -1,28 +1,28 @@
 package io.kagami.it.bench;
 
-import io.kagami.cli.demo.ForkedKafka;
+import io.kagami.it.bench.MoveProcess.Cost;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.clients.admin.NewTopic;
 
 /**
- * How fast a filled topic gets from one Kafka to another, with both JVMs warm. Both clocks start with the first copied record. A move's runs
- * until the command has compared, handed over and ended; MirrorMaker's until it has written the last record. The cold figures and the RSS are
- * those of a new process.
+ * How fast a filled topic gets from one Kafka to another. A move is a new process, and MirrorMaker is warm. A move's clock runs from its first
+ * fetched record until it has compared, handed over and ended; MirrorMaker's from its first written record to its last.
  */
-record MoveRow(String codec) implements Row {
-    static final MoveRow NONE = new MoveRow("none");
-    static final MoveRow ZSTD = new MoveRow("zstd");
-    static final int PARTITIONS = 6;
+record MoveRow(String codec, int partitions) implements Row {
+    static final MoveRow NONE = new MoveRow("none", 6);
+    static final MoveRow ZSTD = new MoveRow("zstd", 6);
+    static final MoveRow WIDE = new MoveRow("none", 5_000);
 
     @Override
     public String name() {
-        return "move-" + codec + "-" + PARTITIONS;
+        return "move-" + codec + "-" + partitions;
     }
 
     @Override
     public List<String> systems() {
-        return List.of(Systems.KAGAMI, Systems.MM2);
+        return equals(WIDE) ? List.of(Systems.KAGAMI, Systems.MM2) : List.of(Systems.KAGAMI, Systems.MM2, Systems.BARE);
     }
 
     @Override
@@ -32,53 +32,64 @@ record MoveRow(String codec) implements Row {
 
     @Override
     public List<String> traits() {
-        return List.of(codec, Integer.toString(PARTITIONS));
+        return List.of(codec, Integer.toString(partitions));
     }
 
     @Override
     public Map<String, Double> measure(String system, int run, Lab lab) throws Exception {
-        String topic = lab.filled(codec, PARTITIONS);
-        long records = lab.options().records();
+        String topic = lab.filled(codec, partitions);
         if (lab.needsWarmUp(name())) {
             // It warms up both brokers, and the launcher creates its class-data archive.
-            move(topic, records, "warm-up", lab);
-            MoveProcess.fresh(lab, topic, PARTITIONS).run("warm-up", 0, "--dry-run");
-            move(topic, records, "warm-up", lab);
+            move(topic, "warm-up", lab);
+            MoveProcess.fresh(lab, topic).run("warm-up", "--dry-run");
         }
-        if (system.equals(Systems.KAGAMI)) {
-            MoveProcess.Use cold = move(topic, records, name() + "-" + run, lab);
-            MoveProcess.Cost warm = lab.keep(
-                            "warm-move", WarmMove.class, () -> new WarmMove(lab.dir("warm-move"), cold.launched()))
-                    .measure(lab, topic, records);
-            return figures(warm, cold, records, (double) records * lab.options().recordBytes());
-        }
-        ForkedKafka target = MoveProcess.fresh(lab, topic, PARTITIONS).target();
-        var route =
-                new WarmMirrorMaker.Route(lab.sourceClient(false), List.of(target.port(1)), topic, PARTITIONS, codec);
-        long logBytes = Directories.logBytes(lab.source().dataOf(1), topic, PARTITIONS);
+        return switch (system) {
+            case Systems.KAGAMI -> move(topic, name() + "-" + run, lab);
+            case Systems.BARE -> bare(topic, lab);
+            default -> mirrorMaker(topic, lab);
+        };
+    }
+
+    private Map<String, Double> move(String topic, String label, Lab lab) throws Exception {
+        MoveProcess move = MoveProcess.fresh(lab, topic);
+        MoveProcess.Use use = move.run(label, "--finish");
+        move.requireAndClear(partitions, lab.options().records());
+        Map<String, Double> figures = figures(use.copy(), lab);
+        figures.put("peak RSS MiB", use.peakMiB());
+        figures.put("first byte s", use.whole().minus(use.copy()).seconds());
+        return figures;
+    }
+
+    private Map<String, Double> bare(String topic, Lab lab) throws Exception {
+        MoveProcess move = MoveProcess.fresh(lab, topic);
+        Payloads.create(move.targetAddress(), new NewTopic(topic, Lab.onNodeOne(partitions)));
+        Machine.settle();
+        long self = ProcessHandle.current().pid();
+        double cpuBefore = ProcessUse.cpuSeconds(self);
+        long began = System.nanoTime();
+        new BareMove(lab.source().port(1), move.target().port(1), topic, partitions).run();
+        Cost cost = new Cost(Wait.secondsSince(began), ProcessUse.cpuSeconds(self) - cpuBefore);
+        move.requireAndClear(partitions, lab.options().records());
+        return figures(cost, lab);
+    }
+
+    private Map<String, Double> mirrorMaker(String topic, Lab lab) throws Exception {
+        int port = MoveProcess.fresh(lab, topic).target().port(1);
+        var route = new WarmMirrorMaker.Route(lab.sourceClient(false), List.of(port), topic, partitions, codec);
+        long records = lab.options().records();
+        long logBytes = Directories.logBytes(lab.source().dataOf(1), topic, partitions);
         return WarmMirrorMaker.of(lab, route)
                 .measure(new Copying.Whole(records, records, lab.options().recordBytes(), logBytes), List.of());
     }
 
-    private static MoveProcess.Use move(String topic, long records, String label, Lab lab) throws Exception {
-        MoveProcess move = MoveProcess.fresh(lab, topic, PARTITIONS);
-        MoveProcess.Use use = move.run(label, 0, "--finish");
-        move.requireAndClear(records);
-        return use;
-    }
-
-    private static Map<String, Double> figures(
-            MoveProcess.Cost warm, MoveProcess.Use cold, long records, double bytes) {
-        double gib = bytes / (1 << 30);
+    private static Map<String, Double> figures(Cost cost, Lab lab) {
+        long records = lab.options().records();
+        double bytes = (double) records * lab.options().recordBytes();
         Map<String, Double> figures = new LinkedHashMap<>();
-        figures.put("MB/s", bytes / 1e6 / warm.seconds());
-        figures.put("records/s", records / warm.seconds());
-        figures.put("CPU s/GiB", warm.cpuSeconds() / gib);
-        figures.put("measured s", warm.seconds());
-        figures.put("peak RSS MiB", cold.peakMiB());
-        figures.put("cold records/s", records / cold.copy().seconds());
-        figures.put("cold CPU s/GiB", cold.copy().cpuSeconds() / gib);
-        figures.put("first byte s", cold.whole().minus(cold.copy()).seconds());
+        figures.put("MB/s", bytes / 1e6 / cost.seconds());
+        figures.put("records/s", records / cost.seconds());
+        figures.put("CPU s/GiB", cost.cpuSeconds() / (bytes / (1 << 30)));
+        figures.put("measured s", cost.seconds());
         return figures;
     }
 }

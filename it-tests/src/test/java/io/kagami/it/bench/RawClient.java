@@ -9,19 +9,22 @@ import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
  * Speaks to one broker of 127.0.0.1 over one blocking socket, with requests written by hand and batches never decoded: what it costs
- * is what the broker costs. ApiVersions v0, Metadata v4, ListOffsets v1, Fetch v4. One thread at a time.
+ * is what the broker costs. ApiVersions v0, Metadata v4, ListOffsets v1, Fetch v4, Produce v7. One thread at a time.
  */
 final class RawClient implements AutoCloseable {
+    private static final short PRODUCE = 0;
     private static final short FETCH = 1;
     private static final short LIST_OFFSETS = 2;
     private static final short METADATA = 3;
@@ -223,6 +226,35 @@ final class RawClient implements AutoCloseable {
             }
         }
         return new Fetched(bytes, records);
+    }
+
+    /** Sends all requests, each with one batch for some partitions, and then waits for their acknowledgements. */
+    void produce(String topic, List<Map<Integer, ByteBuffer>> requests) throws IOException {
+        for (Map<Integer, ByteBuffer> batches : requests) {
+            begin(PRODUCE, (short) 7);
+            request.putShort((short) -1).putShort((short) -1).putInt(30_000).putInt(1);
+            string(topic);
+            request.putInt(batches.size()).flip();
+            List<ByteBuffer> parts = new ArrayList<>(List.of(request));
+            batches.forEach((partition, batch) -> {
+                parts.add(ByteBuffer.allocate(8)
+                        .putInt(partition)
+                        .putInt(batch.remaining())
+                        .flip());
+                parts.add(batch);
+            });
+            request.putInt(0, parts.stream().mapToInt(ByteBuffer::remaining).sum() - Integer.BYTES);
+            while (parts.getLast().hasRemaining()) {
+                channel.write(parts.toArray(ByteBuffer[]::new));
+            }
+        }
+        for (int i = 0; i < requests.size(); i++) {
+            new ProduceResponseData(new ByteBufferAccessor(receive()), (short) 7)
+                    .responses()
+                    .forEach(each -> each.partitionResponses()
+                            .forEach(partition ->
+                                    Errors.forCode(partition.errorCode()).maybeThrow()));
+        }
     }
 
     private static long walk(ByteBuffer in, int length, int partition, long[] offsets, BatchSink sink) {

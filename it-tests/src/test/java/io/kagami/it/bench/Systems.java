@@ -25,7 +25,7 @@ final class Systems {
     /** No broker at all: one thread per replica writes as many bytes to a file as the others copy. */
     static final String WRITE = "write";
 
-    /** Kafka's clients on {@link BareReplicas}. */
+    /** Kafka's clients on {@link BareReplicas}, or a {@link BareMove}. */
     static final String BARE = "bare";
 
     static final List<String> ALL =

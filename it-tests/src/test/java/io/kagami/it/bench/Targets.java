@@ -138,6 +138,15 @@ final class Targets {
         all.add(against(MoveRow.ZSTD.name(), "records/s", Systems.MM2, AT_LEAST, 4, 8));
         all.add(against(none, "CPU s/GiB", Systems.MM2, AT_MOST, 0.35, 0.2));
         all.add(plain(none, "peak RSS MiB", AT_MOST, 512, 512, " MiB"));
+        // Either this or the ratio to MirrorMaker must hold.
+        for (MoveRow row : List.of(MoveRow.NONE, MoveRow.ZSTD)) {
+            all.add(against(row.name(), "MB/s", Systems.BARE, AT_LEAST, 0.85, 0.85));
+        }
+        all.add(against(MoveRow.WIDE.name(), "MB/s", Systems.MM2, AT_LEAST, 2, 5));
+        for (String lag : List.of(MoveWavesRow.FOLLOW, MoveWavesRow.TWO_WAY)) {
+            all.add(against(MoveWavesRow.NAME, lag, Systems.MM2, AT_MOST, 0.5, 0.1));
+        }
+        all.add(plain(MoveWavesRow.NAME, MoveWavesRow.PAUSES, AT_MOST, 1.2, 1, "x"));
     }
 
     /** The kernel's copies limit these paths, so their bounds are the two ends of what release 0.10.0 reaches. */

@@ -102,7 +102,7 @@ class DemoIT {
                         "continued at offset 10,250 on the target",
                         "Moved 6 topics",
                         "The target has the same",
-                        "Rolled back 1 topic",
+                        "Rolled back 2 topics",
                         "The source has the same",
                         "continued at offset 10,750 on the source");
     }

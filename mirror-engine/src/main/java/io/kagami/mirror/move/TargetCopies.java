@@ -156,7 +156,7 @@ record TargetCopies(MoveContext move) {
                                 + move.reversed().finishOption() + " --groups"));
             }
         }
-        return refusals;
+        return List.copyOf(refusals);
     }
 
     /** The refusals for the topics in which the target may have a record that the source lacks. */

@@ -185,7 +185,9 @@ class RollbackTest {
     void manyGroupsReturnAtOnce() {
         simulate(world -> {
             moved(world);
-            List<String> groups = IntStream.range(0, 1_500).mapToObj(number -> "org.example.team-" + number + ".orders").toList();
+            List<String> groups = IntStream.range(0, 1_500)
+                    .mapToObj(number -> "org.example.team-" + number + ".orders")
+                    .toList();
             groups.forEach(group -> world.next.groups.commit(group, TOPIC, 0, 2, -1));
 
             assertThat(finished(world.rollBack(TOPICS)).groups()).containsAll(groups);
