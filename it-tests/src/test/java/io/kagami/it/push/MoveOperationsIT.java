@@ -346,7 +346,7 @@ class MoveOperationsIT {
 
         Fill.one(from, "late");
         MoveRun.commit(from, "late", "late", 3);
-        assertThat(move.run().failed()).containsExactly("SOURCE_CHANGED");
+        assertThat(move.run().failed()).containsExactly("SOURCE_CHANGED", "GROUP_ON_BOTH");
         assertThat(move.run("--finish").finished().values("warnings", "code")).doesNotContain("SOURCE_CHANGED");
         assertMoved(from, to, "late");
         assertThat(MoveRun.committed(to, "late")).isEqualTo(MoveRun.committed(from, "late"));
