@@ -194,7 +194,8 @@ final class Lab implements AutoCloseable {
         if (createUnlessFilled(topic, partitions, records)) {
             Map<String, Object> config = Map.of(
                     ProducerConfig.COMPRESSION_TYPE_CONFIG, codec,
-                    ProducerConfig.BATCH_SIZE_CONFIG, SOURCE_BATCH_BYTES,
+                    // The producer's buffer must hold a batch for each partition.
+                    ProducerConfig.BATCH_SIZE_CONFIG, Math.min(SOURCE_BATCH_BYTES, (48 << 20) / partitions),
                     ProducerConfig.LINGER_MS_CONFIG, LINGER_MS);
             try (KafkaProducer<byte[], byte[]> producer = Payloads.producer(sourceBootstrap(), config)) {
                 Payloads.send(producer, topic, partitions, records, options.recordBytes());

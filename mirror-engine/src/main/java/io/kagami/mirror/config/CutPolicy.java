@@ -19,7 +19,7 @@ public enum CutPolicy {
         if (wanted.isEmpty() && mode.isEmpty()) {
             return AFTER_TRANSACTION;
         }
-        return Boolean.parseBoolean(wanted) || Mode.parse(mode).orElse(null) == Mode.CONSISTENT ? ALWAYS : NEVER;
+        return Boolean.parseBoolean(wanted) || mode.equalsIgnoreCase(Mode.CONSISTENT.name()) ? ALWAYS : NEVER;
     }
 
     /** @param transactional whether the mirror has copied a transaction */

@@ -21,7 +21,6 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** Begins the copy of the topics, and follows it. One that has failed holds back no other. */
 final class Copy {
@@ -228,13 +227,7 @@ final class Copy {
     private List<Finding> delays(Map<String, Relay.Topic> topics, List<String> names) {
         return names.stream()
                 .filter(name -> !progress.hasCaughtUp(name))
-                .flatMap(name -> topics.get(name).delays().stream()
-                        .filter(note -> Stream.of(
-                                        StatusCode.RETENTION_GAP,
-                                        StatusCode.PUSH_SKIPPED,
-                                        StatusCode.PUSH_OPEN_TRANSACTION)
-                                .noneMatch(note::is))
-                        .limit(1)
+                .flatMap(name -> progress.delay(name, topics.get(name), Pauses.nowMs()).stream()
                         .map(note -> Findings.of(name, note)))
                 .toList();
     }

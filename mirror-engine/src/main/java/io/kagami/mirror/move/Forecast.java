@@ -24,6 +24,9 @@ record Forecast(
     private static final long PREPARATION_MS = 2_000;
 
     private static final long PREPARATION_ROUND_TRIPS = 60;
+    /** The target and the buffer each create and flush the files of a log. */
+    private static final long PARTITION_MS = 8;
+
     /** Kafka's cleaner looks for work every 15 seconds, and a sweep changes the topic's configs three times. */
     private static final long SWEEP_MS = 15_000;
 
@@ -60,6 +63,10 @@ record Forecast(
                 .orElse(0);
         return PREPARATION_MS
                 + PREPARATION_ROUND_TRIPS * roundTripMs
+                + PARTITION_MS
+                        * topics.stream()
+                                .mapToLong(topic -> topic.partitions().size())
+                                .sum()
                 + Math.max(
                         Math.round(1000.0 * cost.bytes() / bytesPerSecond) + PlanSummary.unusedOffsetsMs(cost),
                         Math.round(slowestMs))

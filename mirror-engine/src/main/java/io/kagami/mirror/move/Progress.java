@@ -2,12 +2,15 @@ package io.kagami.mirror.move;
 
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.move.Backlog;
+import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.ToDoubleFunction;
 import org.apache.kafka.common.TopicPartition;
@@ -18,6 +21,10 @@ final class Progress {
 
     /** A topic has caught up when the target has what the source had this long ago. */
     private static final long LAG_MS_MAX = 5_000;
+
+    private static final List<StatusCode> NO_DELAYS =
+            List.of(StatusCode.RETENTION_GAP, StatusCode.PUSH_SKIPPED, StatusCode.PUSH_OPEN_TRANSACTION);
+    private static final List<StatusCode> TURNS = List.of(StatusCode.STALL_LINK_BUSY, StatusCode.STALL_NO_DATA);
 
     private record Sample(long atMs, double copied, double left, long leading) {}
 
@@ -30,6 +37,7 @@ final class Progress {
     private final Map<String, Mark> marks = new HashMap<>();
     private final Map<String, Long> completeAtMs = new HashMap<>();
     private final Map<String, Long> seenAtMs = new HashMap<>();
+    private final Map<String, Long> confirmedAtMs = new HashMap<>();
     private final Set<String> caughtUp = new HashSet<>();
     private long advancedAtMs;
 
@@ -59,6 +67,7 @@ final class Progress {
                 if (pushed.sourceOffset() >= 0
                         && !Objects.equals(confirmed.put(partition, pushed.sourceOffset()), pushed.sourceOffset())) {
                     advancedAtMs = nowMs;
+                    confirmedAtMs.put(name, nowMs);
                 }
             }
             // The node reports a cleaner that makes no progress.
@@ -139,6 +148,15 @@ final class Progress {
 
     private static double remainingMs(double before, double now, long elapsedMs) {
         return now == 0 ? 0 : before > now ? now * elapsedMs / (before - now) : Double.POSITIVE_INFINITY;
+    }
+
+    /** The first reason why the topic is behind. While it advances, a partition that waits for its turn is none. */
+    Optional<Notice> delay(String name, Relay.Topic topic, long nowMs) {
+        boolean advances = confirmedAtMs.containsKey(name) && nowMs - confirmedAtMs.get(name) < RATE_WINDOW_MS;
+        return topic.delays().stream()
+                .filter(note -> NO_DELAYS.stream().noneMatch(note::is))
+                .filter(note -> !advances || TURNS.stream().noneMatch(note::is))
+                .findFirst();
     }
 
     boolean hasCaughtUp(String topic) {

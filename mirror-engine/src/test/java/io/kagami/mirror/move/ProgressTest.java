@@ -13,14 +13,21 @@ import org.junit.jupiter.api.Test;
 class ProgressTest {
     private final Progress progress = new Progress();
 
-    private Backlog update(long nowMs, long start, long confirmed, long end, Notice... notes) {
-        Relay.Topic topic = new Relay.Topic(
+    private static Relay.Topic topic(long start, long confirmed, long end, Notice... notes) {
+        return new Relay.Topic(
                 false,
                 List.of(Samples.row("MIRRORING", start, end, null)),
                 "PUSHING",
                 List.of(Samples.row("PUSHING", 0, confirmed, null, notes)),
                 List.of());
-        return progress.update(Map.of("t", topic), Map.of(new TopicPartition("t", 0), end), name -> 10, nowMs);
+    }
+
+    private Backlog update(long nowMs, long start, long confirmed, long end, Notice... notes) {
+        return progress.update(
+                Map.of("t", topic(start, confirmed, end, notes)),
+                Map.of(new TopicPartition("t", 0), end),
+                name -> 10,
+                nowMs);
     }
 
     @Test
@@ -60,6 +67,18 @@ class ProgressTest {
         update(9_000, 0, 100, 100, StatusCode.PUSH_SWEEPING.of());
         assertThat(progress.hasCaughtUp("t")).isFalse();
         assertThat(progress.advancedAtMs()).isEqualTo(9_000);
+    }
+
+    @Test
+    void aPartitionThatWaitsForItsTurnIsADelayOnlyIfItsTopicStands() {
+        Notice busy = StatusCode.STALL_LINK_BUSY.of();
+        Notice retry = StatusCode.PUSH_RETRYING.of("reason", "the leader has moved");
+        assertThat(progress.delay("t", topic(0, -1, 100, busy), 0)).contains(busy);
+        update(1_000, 0, 10, 100, busy);
+
+        assertThat(progress.delay("t", topic(0, 10, 100, busy), 2_000)).isEmpty();
+        assertThat(progress.delay("t", topic(0, 10, 100, busy, retry), 2_000)).contains(retry);
+        assertThat(progress.delay("t", topic(0, 10, 100, busy), 60_000)).contains(busy);
     }
 
     @Test

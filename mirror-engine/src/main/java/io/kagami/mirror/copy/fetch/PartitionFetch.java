@@ -156,7 +156,7 @@ public final class PartitionFetch {
     }
 
     /** Whether a buffer has no room for more of its records. */
-    boolean awaitsBuffer() {
+    public boolean awaitsBuffer() {
         return mirror.buffer().isWaiting(id);
     }
 

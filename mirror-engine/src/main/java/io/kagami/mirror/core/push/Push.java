@@ -112,8 +112,10 @@ public record Push(
 
     /** @param relayed see {@link FinalConfigs} */
     public PushConfigs configs(DestinationConfigs local, boolean relayed) {
-        return new PushConfigs(new FinalConfigs(target.configs(), local, relayed), target.sealBytes())
-                .after(partitions.stream().map(PushProgress::traces).toList());
+        return new PushConfigs(
+                new FinalConfigs(target.configs(), local, relayed),
+                target.sealBytes(),
+                partitions.stream().anyMatch(progress -> progress.traces().transactions()));
     }
 
     /** Whether the target has no records of its own. */

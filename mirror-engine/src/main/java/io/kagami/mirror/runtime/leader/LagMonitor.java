@@ -91,7 +91,11 @@ final class LagMonitor {
             now = part.phase() == Phase.PAUSED ? now.paused(nowMs) : now;
             boolean isNew = progress.put(part, now) == null;
             long lag = fetch.lag();
-            if (lag != 0 && now.stalled(nowMs) && !mirror.isFrozen()) {
+            // A full buffer waits for its push, which has its own notes.
+            if (lag != 0
+                    && now.stalled(nowMs)
+                    && !mirror.isFrozen()
+                    && !part.fetch().awaitsBuffer()) {
                 stalls.put(part, reason(part, fetch));
             }
             // A new partition's first fetch usually makes a poll unnecessary.
