@@ -69,6 +69,20 @@ class BufferTest {
     }
 
     @Test
+    void aFullBufferIsNoStallOfTheSource() {
+        simulate(world -> {
+            fill(world);
+            world.startMirrors();
+            world.mirror.run(60_000);
+
+            assertThat(world.mirror.log(TOPIC, 0).end()).isLessThan(world.log(0).end);
+            assertThat(world.from.describe().topics().get(0).partitions())
+                    .allMatch(partition -> partition.notes() == null
+                            || partition.notes().stream().noneMatch(note -> note.is(StatusCode.STALL_NOT_FETCHING)));
+        });
+    }
+
+    @Test
     void theRelayContinuesAfterADrainAndAPowerFailure() {
         simulate(world -> {
             world.relay();
