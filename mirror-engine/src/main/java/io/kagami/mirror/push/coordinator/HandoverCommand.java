@@ -248,6 +248,10 @@ final class HandoverCommand implements Runnable {
 
     /** An application's topics must not end up on different clusters, so one refusal applies to all. */
     private Optional<Notice> cancellation() {
+        if (operation.isResumed() && !mirror.policy().drain().stopsTopics()) {
+            // The source stays writable, and its applications may have resumed since they were found idle.
+            return Optional.of(StatusCode.HANDOVER_CANCELLED.of().with("reason", "its command has ended"));
+        }
         return refusals.stream()
                 .findFirst()
                 .map(first -> StatusCode.HANDOVER_CANCELLED

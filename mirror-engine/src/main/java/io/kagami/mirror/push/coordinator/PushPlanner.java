@@ -137,7 +137,7 @@ record PushPlanner(PushPeers peers, TopicFacts facts, boolean named) {
                                 () -> awaitSilence(logs).thenCompose(writers -> compare(described, logs, writers)))));
     }
 
-    /** Completes with the producers that have recently written. An undo has waited for the slow ones itself. */
+    /** Completes with the producers that have recently written. An undo has waited for the slow ones itself, and a move knows who has written the last records. */
     private CompletableFuture<SortedSet<Long>> awaitSilence(List<TargetLog> logs) {
         TargetWriters writers = new TargetWriters(peers, facts);
         boolean watches =
@@ -147,7 +147,9 @@ record PushPlanner(PushPeers peers, TopicFacts facts, boolean named) {
                 .thenCompose(later -> writers.requireQuiet(logs))
                 .thenCompose(still -> writers.find(logs))
                 .thenApply(found -> {
-                    if (!facts.options().undo() && !found.producers().haveStopped()) {
+                    if (!facts.options().undo()
+                            && !facts.policy().push().continuesLiveTopics()
+                            && !found.producers().haveStopped()) {
                         throw new Halt(StatusCode.PUSH_SLOW_WRITERS.of(
                                 "seconds", found.producers().quietSeconds()));
                     }
