@@ -334,7 +334,7 @@ final class MoveScreen implements MoveView {
             case PLANNING -> status("Planning the move of " + Numbers.of(topics.size(), "topic"));
             case PREPARING -> status("Preparing the target");
             case DELETING -> status("Deleting the target's copy of " + names);
-            case JOINED -> say("New on the source, and now part of the move: " + names);
+            case JOINED -> say("New on " + (back ? from : "the source") + ", and now part of the move: " + names);
             case HANDING_OVER -> status("Comparing the rest, and setting the group offsets and configs");
             case REOPENED ->
                 say("The source has received further records for " + names
@@ -351,6 +351,14 @@ final class MoveScreen implements MoveView {
     @Override
     public void retrying(String reason) {
         status("Retrying: " + reason);
+    }
+
+    @Override
+    public void waitingFor(String servers) {
+        status(
+                servers == null
+                        ? "Waiting for the process that follows the move, which is busy"
+                        : "Waiting for a response from " + servers);
     }
 
     private void status(String text) {

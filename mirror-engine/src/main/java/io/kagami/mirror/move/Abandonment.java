@@ -11,6 +11,7 @@ import io.kagami.protocol.move.MoveView.Event;
 import io.kagami.protocol.move.MoveView.Question;
 import io.kagami.protocol.move.Outcome.State;
 import io.kagami.protocol.move.Users;
+import io.kagami.protocol.status.PushState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -18,6 +19,8 @@ import java.util.function.Predicate;
 
 /** Ends the copy of unfinished topics, and restores their configs on the target unless somebody else uses them. */
 record Abandonment(MoveContext move) {
+    private static final long HANDOVER_MS = 60_000;
+
     End run() {
         List<String> names = move.chosen(Stage.COPYING, Stage.STARTING_OVER, Stage.ABANDONED);
         if (names.isEmpty()) {
@@ -32,6 +35,17 @@ record Abandonment(MoveContext move) {
         move.confirm(Question.ABANDON, names);
         move.view().tell(Event.ABANDONING, names);
         Relay relay = move.relay();
+        if (!force) {
+            // The node may still be completing or cancelling the handover of a command that has died.
+            Pauses.until(
+                    HANDOVER_MS,
+                    () -> relay.topics().entrySet().stream()
+                            .noneMatch(topic -> names.contains(topic.getKey())
+                                    && PushState.HANDING_OVER
+                                            .name()
+                                            .equals(topic.getValue().pushState())));
+            pushAgain(names);
+        }
         Map<String, Relay.Topic> topics = relay.topics();
         // A finish that was not confirmed has restored the configs already.
         List<String> pushed = names.stream()
@@ -39,7 +53,12 @@ record Abandonment(MoveContext move) {
                         && topics.get(name).isPushed()
                         && !topics.get(name).isHandedOver())
                 .toList();
-        List<String> own = force ? List.of() : copies.own(pushed);
+        List<String> own = force
+                ? List.of()
+                : copies.own(names.stream()
+                        .filter(name ->
+                                topics.getOrDefault(name, Relay.Topic.ABSENT).isPushed())
+                        .toList());
         List<String> taken = force ? List.of() : TargetCopies.writtenByOthers(pushed, relay.topics());
         List<String> others =
                 pushed.stream().filter(Predicate.not(taken::contains)).toList();
@@ -62,6 +81,18 @@ record Abandonment(MoveContext move) {
         move.store();
         move.stopFetching(ended);
         return new End(failures.isEmpty() ? State.ABANDONED : State.FAILED, ended, Users.NONE, failures);
+    }
+
+    /** If a command has died while it ended a continued copy, only a further push shows that the target's last records are the move's. */
+    private void pushAgain(List<String> names) {
+        StoredMove stored = move.stored();
+        Map<String, Relay.Topic> topics = move.relay().topics();
+        List<String> cutOff = names.stream()
+                .filter(name -> stored.resumed().containsKey(name)
+                        && stored.topics().get(name).written().ends().isEmpty()
+                        && !topics.getOrDefault(name, Relay.Topic.ABSENT).isPushed())
+                .toList();
+        move.warn(Findings.failures(move.relay().push(cutOff, true), cutOff));
     }
 
     /** A continued topic returns to its receipt, with the records that were copied since. */

@@ -122,6 +122,9 @@ record Acceptance(MoveContext move, SourceReader source) {
         List<Finding> refusals = new ArrayList<>(there.differences(names));
         refusals.addAll(there.denials(names, false));
         refusals.addAll(back.differences(finished));
+        if (stored.isBack()) {
+            refusals.addAll(new NewTopics(move).restartAbandoned());
+        }
         if (twoWay) {
             refusals.addAll(back.denials(
                     Stream.of(names, finished, stored.topicsIn(Stage.COPYING))
@@ -143,9 +146,8 @@ record Acceptance(MoveContext move, SourceReader source) {
         MoveRequest request = move.request();
         StoredMove stored = move.stored();
         Predicate<String> selected = selection.filter();
-        ClusterMetadata added = Side.only(
-                move.source().userTopics(),
-                name -> selected.test(name) && !stored.topics().containsKey(name));
+        ClusterMetadata added =
+                Side.only(move.source().userTopics(), name -> selected.test(name) && !stored.knows(name));
         List<String> names = List.copyOf(added.topics().keySet());
         List<Finding> unknown = unknownTopics(selection, added.topics().keySet());
         if (!unknown.isEmpty()) {
@@ -194,7 +196,7 @@ record Acceptance(MoveContext move, SourceReader source) {
         List<String> missing = selection.names().stream()
                 .filter(name -> selected.test(name)
                         && !added.contains(name)
-                        && !move.stored().topics().containsKey(name))
+                        && !move.stored().knows(name))
                 .toList();
         if (missing.isEmpty() && !(added.isEmpty() && move.stored().route() == null)) {
             return List.of();

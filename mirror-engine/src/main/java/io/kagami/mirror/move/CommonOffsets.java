@@ -45,8 +45,10 @@ final class CommonOffsets {
             return OptionalLong.of(ends.isEmpty() ? wanted : CopyStarts.of(Map.of(name, ends), partition));
         }
         long begun = CopyStarts.of(stored.opposite().fetchStarts(), partition);
-        if (wanted <= begun) {
-            return OptionalLong.of(wanted);
+        StoredMove.Resumption resumption = stored.opposite().resumed().get(name);
+        // Until it is ready for this copy, the node may have an earlier one.
+        if (wanted <= begun || (resumption != null && resumption.retention() == null)) {
+            return OptionalLong.of(Math.min(wanted, begun));
         }
         copies = copies == null ? move.reversed().relay().topics() : copies;
         Relay.Topic copy = copies.getOrDefault(name, Relay.Topic.ABSENT);

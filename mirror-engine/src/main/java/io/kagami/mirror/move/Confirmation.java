@@ -179,7 +179,7 @@ record Confirmation(MoveContext move, SourceReader source) {
         return List.of(Code.OFFSETS_DIFFER.of(
                 null,
                 groups
-                        + ". Stop their consumers on both clusters. Then set the source's offsets on the target, and repeat the command; or accept the target's",
+                        + ". Stop their consumers on both clusters. Then repeat the command, after setting the source's offsets on the target if they have run there; or accept the target's",
                 Fix.FORCE));
     }
 

@@ -101,10 +101,12 @@ record Continuation(MoveContext move) {
         List<Finding> refusals = new ArrayList<>();
         List<String> needs = needs(target, names, lasting);
         if (!needs.isEmpty()) {
+            // The finding is worded for the direction of the command.
+            String option = move.stored().isBack() == move.request().isBack() ? "--to-config" : "--from-config";
             refusals.add(Code.TARGET_DENIES.of(
                     null,
                     "the copy to " + target.cluster().servers() + " needs " + String.join("; ", needs)
-                            + ". Rights are those of the principal of " + target.configOption()));
+                            + ". Rights are those of the principal of " + option));
         }
         if (!move.request().has(Option.NO_ACLS) && new AclCopy(move.source(), target).leaks(names)) {
             refusals.add(Code.ACLS_MISSING.of(

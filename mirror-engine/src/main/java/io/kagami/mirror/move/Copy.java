@@ -87,19 +87,20 @@ final class Copy {
      */
     Optional<Copied> read(
             boolean eagerly, Function<List<String>, Set<String>> topicsOfGroups, Predicate<List<String>> hasGroups) {
-        Predicate<String> selected = stored.joins();
+        Predicate<String> selected = move.joins();
         source.refresh(selected.or(stored::knows), eagerly);
         new Continuation(move).prepare();
         move.relay().configure(stored);
         Set<String> open = new TreeSet<>(stored.topicsIn(Stage.COPYING));
         source.topics().stream()
-                .filter(name -> selected.test(name) && !stored.topics().containsKey(name))
+                .filter(name -> selected.test(name) && !stored.knows(name))
                 .forEach(open::add);
         Map<String, Relay.Topic> topics = admit(open);
+        List<Finding> stopped = late.continueUnconfirmed(topics);
         Backlog backlog =
                 progress.update(topics, source.watch().stableEnds(open), this::bytesPerOffset, Pauses.nowMs());
         retryOnce(topics);
-        failures = failures(topics);
+        failures = Stream.concat(failures(topics).stream(), stopped.stream()).toList();
         if (late.giveUp(failures)) {
             return Optional.empty();
         }

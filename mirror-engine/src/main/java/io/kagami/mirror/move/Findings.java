@@ -16,6 +16,7 @@ import java.util.Collection;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -82,6 +83,8 @@ final class Findings {
             StatusCode.PUSH_STARTING,
             StatusCode.SUPERSEDED);
 
+    private static final Pattern CLIENT_FILE = Pattern.compile("--(from|to)-config");
+
     private Findings() {}
 
     static Finding of(String topic, Notice notice) {
@@ -117,7 +120,7 @@ final class Findings {
                         + " target the source's offsets. If it has also run on the target, that needs --force, and keeps the target's");
     }
 
-    /** Its source is the new cluster, and its target has the original, which no remedy may delete. */
+    /** Its source is the new cluster, so the client files are swapped. Its target has the original, which no remedy may delete. */
     static Finding ofCopyBack(Finding finding) {
         Fix fix = switch (finding.fix()) {
             case START_OVER, SAVE_AND_START_OVER, ABANDON -> Fix.END_COPY_BACK;
@@ -128,7 +131,11 @@ final class Findings {
                 finding.code(),
                 finding.topic(),
                 finding.group(),
-                "on the way back, where the target is the old cluster: " + finding.text(),
+                "on the way back, where the target is the old cluster: "
+                        + CLIENT_FILE
+                                .matcher(finding.text())
+                                .replaceAll(
+                                        found -> found.group().equals("--to-config") ? "--from-config" : "--to-config"),
                 fix);
     }
 

@@ -16,6 +16,8 @@ import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.use.StreamsTopics;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -49,7 +51,10 @@ final class Finish {
     /** As they were before the last successful drain, or null. */
     private Positions drained;
 
-    private boolean handedOver;
+    private final Set<String> handedOver = new HashSet<>();
+
+    /** Whether the last round has found applications. */
+    private boolean wereRunning;
 
     Finish(MoveContext move, SourceReader source) {
         this.move = move;
@@ -123,6 +128,12 @@ final class Finish {
             return MoveState.Applications.refused(refusals);
         }
         Users users = source.users(active, !force).withGroups(named.running());
+        // Until it stopped, an application could begin to use another topic.
+        List<Finding> splits = wereRunning && users.isEmpty() ? splits(wanted, listing) : List.of();
+        if (!splits.isEmpty()) {
+            return MoveState.Applications.refused(splits);
+        }
+        wereRunning = !users.isEmpty();
         move.view().awaiting(users);
         return new MoveState.Applications(
                 List.of(), users, named.delays(), positions(active).equals(drained));
@@ -146,15 +157,14 @@ final class Finish {
         if (!Collections.disjoint(all.hidden(), wanted)) {
             others.all().forEach(each -> each.reads().stream().filter(stays).forEach(unknown::add));
         }
-        unknown.removeIf(name -> !stored.knows(name));
+        unknown.removeIf(name -> !stored.knows(name) && !stored.isBack());
         if (refusals.isEmpty() && !unknown.isEmpty()) {
             refusals.add(Code.SOURCE_DENIES.of(
                     null,
                     "an exactly-once application may also use " + Printable.list(unknown, Printable::of, 20)
                             + ", which would stay on the source. To let the move find out, allow READ on the topic "
                             + InternalRecords.OFFSETS_TOPIC
-                            + " to the principal of " + move.source().configOption()
-                            + ". If none does, name them in --exclude"));
+                            + " to the principal of --from-config. If none does, name them in --exclude"));
         }
         return refusals;
     }
@@ -220,11 +230,19 @@ final class Finish {
     /** Returns the failures. */
     List<Finding> handOver(List<String> topics) {
         move.view().tell(Event.HANDING_OVER, topics);
+        // If the finish fails after all, these offsets on the target are no trial.
+        Map<String, Map<TopicPartition, Long>> offsets = new HashMap<>(drained.offsets());
+        offsets.keySet()
+                .removeIf(name -> move.stored()
+                        .groups()
+                        .getOrDefault(name, StoredMove.Group.NEW)
+                        .switched());
+        move.changeGroups(offsets.keySet(), (name, group) -> group.leaving(offsets.get(name), group.left()));
         drained = null;
         MirrorResponse response = move.relay().handOver(topics, within(HANDOVER_MS), force);
         List<Finding> failures = Findings.failures(response, topics);
         if (failures.isEmpty()) {
-            handedOver = true;
+            handedOver.addAll(topics);
             move.warn(Findings.warnings(response).stream()
                     .map(warning -> warning.fix() == Fix.FORCE
                             ? new Finding(warning.code(), warning.topic(), warning.text(), Fix.NONE)
@@ -236,8 +254,8 @@ final class Finish {
         return failures;
     }
 
-    /** Whether this command has handed over any topic. */
-    boolean hasHandedOver() {
+    /** By this command. */
+    Set<String> handedOver() {
         return handedOver;
     }
 

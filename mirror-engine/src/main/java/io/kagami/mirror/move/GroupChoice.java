@@ -88,6 +88,7 @@ final class GroupChoice {
         applications.all().stream()
                 .filter(application -> application.group() != null)
                 .forEach(application -> writes.put(application.group(), List.copyOf(application.writes())));
+        movable.clear();
         optional(finishing).stream()
                 .filter(name -> refusals(name, copied, stays).isEmpty())
                 .forEach(movable::add);
@@ -135,7 +136,7 @@ final class GroupChoice {
                                 + ", which nothing copies to the target. "
                                 + (missing.stream().allMatch(stored::knows)
                                         ? "Add those to --topics, or finish them with --two-way"
-                                        : "Add those to the move")
+                                        : stored.isBack() ? "Add those to --topics" : "Add those to the move")
                                 + ", or name them in --exclude if it does not need them"));
     }
 

@@ -47,9 +47,11 @@ record GroupPlace(
         return unused && !target.entrySet().containsAll(source.entrySet()) ? Verdict.MOVABLE : Verdict.MOVED;
     }
 
-    /** On the source. An offset that has expired there is no commit. */
+    /** On the source. An offset that has expired there is no commit, and neither is one that an unfinished return has set. */
     boolean hasCommittedSince() {
-        return !left.entrySet().containsAll(source.entrySet());
+        return source.entrySet().stream()
+                .anyMatch(offset ->
+                        !left.entrySet().contains(offset) && !given.entrySet().contains(offset));
     }
 
     private boolean isOwnOffset(TopicPartition partition) {

@@ -80,7 +80,8 @@ final class GroupSwitch {
         Set<String> groups = choice.required(finishing);
         Set<String> optional = choice.optional(finishing);
         store(optional.stream().filter(Relay::canExclude).toList());
-        optional.removeAll(source.watch().running(optional, !force));
+        // Nobody has vouched that the members of a group which may stay are dead.
+        optional.removeAll(source.watch().running(optional, true));
         optional.removeIf(name -> !choice.mayMove(name, finishing));
         groups.addAll(optional);
         if (groups.isEmpty()) {
@@ -95,7 +96,9 @@ final class GroupSwitch {
         for (String name : groups) {
             GroupPlace place = stored.place(name, source.watch().groups(), onTarget, copied);
             boolean forces = force && move.request().groups().contains(name);
-            if (optional.contains(name) && place.verdict() != GroupPlace.Verdict.MOVABLE) {
+            if (optional.contains(name)
+                    && place.verdict() != GroupPlace.Verdict.MOVABLE
+                    && place.verdict() != GroupPlace.Verdict.NEVER_LEFT) {
                 continue;
             }
             ready.add(name);

@@ -13,6 +13,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 
@@ -34,12 +35,15 @@ final class LateRecords {
      *
      * @param handedOver the open topics, which are all handed over
      * @param finishing only a finish copies late records
+     * @param fresh those that this command has handed over
      */
-    Late search(List<String> handedOver, boolean finishing) {
+    Late search(List<String> handedOver, boolean finishing, Set<String> fresh) {
         source.readAll();
         List<String> found = finishing
-                ? find(Stream.concat(handedOver.stream(), move.finishedInScope().stream())
-                        .toList())
+                ? find(
+                        Stream.concat(handedOver.stream(), move.finishedInScope().stream())
+                                .toList(),
+                        fresh)
                 : List.of();
         if (found.isEmpty()) {
             return new Late(false, found);
@@ -55,25 +59,70 @@ final class LateRecords {
         return new Late(true, idle);
     }
 
-    /** Those of the topics that have any, unless an application has begun on the target. */
-    private List<String> find(List<String> topics) {
+    /** Those of the topics that have any, or later commits than an unconfirmed handover, unless an application has begun on the target. */
+    private List<String> find(List<String> topics, Set<String> fresh) {
         Map<String, Receipt> receipts = move.relay().receipts();
-        Leftovers leftovers = new Leftovers(move, source);
+        Predicate<String> isOutdated = topic -> !fresh.contains(topic)
+                && !move.request().has(Option.FORCE)
+                && move.stored().isIn(topic, Stage.COPYING)
+                && !changedGroups(receipts.get(topic), source.watch().dependentGroups())
+                        .isEmpty();
         List<String> late = topics.stream()
                 .filter(topic -> receipts.containsKey(topic)
                         && !givenUp.contains(topic)
-                        && leftovers.lateOffsets(topic, leftovers.commonEnds(receipts.get(topic))) > 0
-                        && !leftovers.isRecreated(topic, leftovers.commonEnds(receipts.get(topic))))
+                        && !isRecreated(receipts.get(topic))
+                        && (lateOffsets(receipts.get(topic)) > 0 || isOutdated.test(topic)))
                 .toList();
         if (late.isEmpty()) {
             return late;
         }
-        GroupReader.Listing onTarget =
-                GroupReader.read(move.target().wire(), group -> !move.stored().movesByItself(group));
+        GroupReader.Listing onTarget = GroupReader.read(
+                move.target().wire(),
+                group -> !move.stored().movesByItself(group)
+                        && !move.stored().opposite().hasStayed(group));
         return new TargetCopies(move)
                 .own(Findings.without(late, Leftovers.lostOnTarget(move, late)).stream()
                         .filter(topic -> isUnread(receipts.get(topic), onTarget))
                         .toList());
+    }
+
+    private long lateOffsets(Receipt receipt) {
+        Leftovers leftovers = new Leftovers(move, source);
+        return leftovers.lateOffsets(receipt.topic(), leftovers.commonEnds(receipt));
+    }
+
+    private boolean isRecreated(Receipt receipt) {
+        Leftovers leftovers = new Leftovers(move, source);
+        return leftovers.isRecreated(receipt.topic(), leftovers.commonEnds(receipt));
+    }
+
+    /**
+     * A finish can end after its handover and without a receipt, and its applications then continue on the source. This continues the copy of their topics,
+     * which groups may read on the target. Returns the failures of those that somebody has written to there.
+     */
+    List<Finding> continueUnconfirmed(Map<String, Relay.Topic> topics) {
+        List<String> names = topics.keySet().stream()
+                .filter(name -> topics.get(name).isHandedOver()
+                        && move.stored().isIn(name, Stage.COPYING)
+                        && !(move.request().finishes() && move.isInScope(name)))
+                .toList();
+        Map<String, Receipt> receipts =
+                names.isEmpty() ? Map.of() : move.relay().receipts();
+        List<String> late = names.stream()
+                .filter(name -> receipts.containsKey(name) && lateOffsets(receipts.get(name)) > 0)
+                .toList();
+        List<String> own = new TargetCopies(move)
+                .own(late.stream()
+                        .filter(name -> !isRecreated(receipts.get(name)))
+                        .toList());
+        if (!own.isEmpty()) {
+            reopen(own);
+            own.forEach(name -> topics.put(name, Relay.Topic.ABSENT));
+        }
+        return late.stream()
+                .filter(name -> !own.contains(name))
+                .map(name -> Leftovers.lack(name, lateOffsets(receipts.get(name))))
+                .toList();
     }
 
     /** Whether no group of the target has members for the topic, or other offsets than the handover has given it. */

@@ -92,9 +92,19 @@ record Leftovers(MoveContext move, SourceReader source) {
         List<Finding> found = new ArrayList<>();
         source.watch().groups().groups().forEach((name, group) -> {
             StoredMove.Group moved = stored.groups().getOrDefault(name, StoredMove.Group.NEW);
+            // A return may have died after it had set them.
+            Map<TopicPartition, Long> given = stored.opposite()
+                    .groups()
+                    .getOrDefault(name, StoredMove.Group.NEW)
+                    .left();
             // A group that has not moved may read a topic that is copied back.
-            group.within(!moved.switched() ? oneWay : moved.byItself() ? copied : known).offsets().entrySet().stream()
+            group
+                    .within(!moved.switched() ? oneWay : stored.hasMovedByItself(name) ? copied : known)
+                    .offsets()
+                    .entrySet()
+                    .stream()
                     .filter(offset -> !offset.getValue().equals(moved.left().get(offset.getKey())))
+                    .filter(offset -> !offset.getValue().equals(given.get(offset.getKey())))
                     .map(offset -> offset.getKey().topic())
                     .filter(wanted)
                     .min(Comparator.naturalOrder())

@@ -101,7 +101,10 @@ public final class Move implements Mover {
     }
 
     private Outcome takeSteps(MoveContext move, BooleanSupplier cancelled) {
-        try {
+        try (Stalls stalls = new Stalls(move)) {
+            if (move.request().has(Option.STATUS)) {
+                stalls.watch();
+            }
             move.turn().take();
             End end = awaitEnd(move, cancelled);
             Outcome outcome = move.outcome(end);

@@ -67,10 +67,14 @@ final class MoveContext {
 
     private PlanSummary summary;
 
+    /** Null until a rollback needs it. */
+    private Predicate<String> returning;
+
     /** For the direction that the command is about. */
     static MoveContext of(
             MoveRequest request, Side old, Side next, MoveProcess process, InternalRecords records, MoveView view) {
-        MoveContext forward = new MoveContext(request, old, next, process, process.newTurn(), false, records, view);
+        MoveContext forward =
+                new MoveContext(request, old, next, process, process.newTurn(old, next), false, records, view);
         return request.isBack() ? forward.reversed() : forward;
     }
 
@@ -212,6 +216,17 @@ final class MoveContext {
                 .test(topic);
     }
 
+    /** Whether a topic of the source that neither direction has joins the copy. */
+    Predicate<String> joins() {
+        if (!stored.isBack()) {
+            return stored.selection().filter();
+        } else if (!request.isBack() || !request.finishes()) {
+            return name -> false;
+        }
+        returning = returning == null ? new NewTopics(this).selected() : returning;
+        return returning;
+    }
+
     List<String> finishedInScope() {
         return stored.topicsIn(Stage.FINISHED).stream().filter(scope).toList();
     }
@@ -229,7 +244,7 @@ final class MoveContext {
 
     /** A finish may also name a topic that is about to join. */
     void requireKnown() {
-        Predicate<String> joins = stored.joins();
+        Predicate<String> joins = joins();
         List<String> unknown = request.selection().names().stream()
                 .filter(name -> request.finishes()
                         ? !stored.knows(name)
@@ -261,13 +276,14 @@ final class MoveContext {
     }
 
     /**
-     * Tells whether a topic would be missing on the target. One that the target has got in another way is not.
+     * Tells whether a topic would be missing on the target. One that the new cluster has got in another way is not, but the old one still has every topic
+     * that has left it.
      *
      * @param settled whether a topic is not needed, or is about to finish
      */
     Predicate<String> staying(Predicate<String> settled) {
         Set<String> onTarget = target.userTopics().topics().keySet();
-        return name -> !settled.test(name) && (stored.knows(name) || !onTarget.contains(name));
+        return name -> !settled.test(name) && (stored.isBack() || stored.knows(name) || !onTarget.contains(name));
     }
 
     /** Prints each failure once, and returns all. Unlike a warning, it is no part of the outcome if it passes. */

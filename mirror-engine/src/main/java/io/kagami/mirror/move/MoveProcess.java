@@ -1,6 +1,7 @@
 package io.kagami.mirror.move;
 
 import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.move.Finding;
 import io.kagami.protocol.move.MoveStatus;
 import java.util.List;
@@ -31,10 +32,25 @@ public final class MoveProcess {
         /** Completes when the turn ends. Null between two turns. */
         private CompletableFuture<Void> held;
 
+        private final List<Side> sides;
+        private volatile boolean queued;
+
+        private Turn(List<Side> sides) {
+            this.sides = sides;
+        }
+
+        /** Any thread may call it. */
+        boolean isQueued() {
+            return queued;
+        }
+
         void take() {
             if (held == null) {
                 held = new CompletableFuture<>();
+                queued = true;
                 lastTurn.getAndSet(held).join();
+                queued = false;
+                asked = sides;
             }
             if (closed) {
                 throw new Refused("The process that follows the move has ended. Repeat the command.");
@@ -58,6 +74,9 @@ public final class MoveProcess {
     private volatile boolean closed;
     private volatile boolean followed;
 
+    /** The clusters, as the command with the latest turn reaches them. */
+    private volatile List<Side> asked = List.of();
+
     /** Null unless the process follows. */
     private volatile Reading reading;
 
@@ -80,8 +99,17 @@ public final class MoveProcess {
         return back ? backNode : node;
     }
 
-    Turn newTurn() {
-        return new Turn();
+    Turn newTurn(Side old, Side next) {
+        return new Turn(List.of(old, next));
+    }
+
+    /** The address of a cluster whose response holds up all commands. Any thread may call it. */
+    Optional<String> silentCluster() {
+        return asked.stream()
+                .map(Side::wire)
+                .filter(wire -> wire.isWaiting(Stalls.AFTER_MS))
+                .map(Wire::address)
+                .findAny();
     }
 
     /** From now on, further commands may join. The node belongs to the first command, so that must give it the clusters. */

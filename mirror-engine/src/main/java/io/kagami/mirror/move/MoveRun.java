@@ -86,7 +86,7 @@ final class MoveRun implements Steps<MoveState> {
             case PROVE_IDLE -> proveIdle(state, topics);
             case HAND_OVER -> handOver(state, topics);
             case FIND_LATE_RECORDS ->
-                state.afterSearch(late.search(wanted, state.waits().finishing()), Pauses.nowMs());
+                state.afterSearch(late.search(wanted, state.waits().finishing(), finish.handedOver()), Pauses.nowMs());
             case REOPEN -> {
                 late.reopen(topics);
                 yield state.again(Pauses.nowMs());
@@ -94,7 +94,11 @@ final class MoveRun implements Steps<MoveState> {
             case MOVE_GROUPS -> state.afterGroups(finish.moveGroups(wanted), Pauses.nowMs());
             case CONFIRM ->
                 state.afterConfirmation(
-                        confirmation.conclude(wanted, finish.movedGroups(), finish.hasHandedOver()), Pauses.nowMs());
+                        confirmation.conclude(
+                                wanted,
+                                finish.movedGroups(),
+                                !finish.handedOver().isEmpty()),
+                        Pauses.nowMs());
             case GIVE_UP ->
                 state.afterGivingUp(late.giveUpAll(state.end().errors().getFirst()), Pauses.nowMs());
             case END -> throw new IllegalStateException("The move has ended");

@@ -252,12 +252,14 @@ final class Planner {
         }
         Relay node = relay.get();
         Map<String, Relay.Topic> before = node.topics();
-        // A plan that was not accepted may have left them, with other start offsets.
+        // A plan that was not accepted may have left them with other start offsets, and a command that has died, with
+        // none.
         for (String name : names) {
             Relay.Topic topic = before.getOrDefault(name, Relay.Topic.ABSENT);
             if (topic.exists()
                     && !topic.isPushed()
-                    && written.apply(name).equals(Written.UNKNOWN)
+                    && (written.apply(name).equals(Written.UNKNOWN)
+                            || written.apply(name).ends().equals(starts.get(name)))
                     && (topic.leavesOut() || starts.containsKey(name))) {
                 node.forget(name);
                 before.remove(name);

@@ -29,7 +29,6 @@ import org.apache.kafka.common.protocol.ApiKeys;
 /** The source or the target of a move. */
 final class Side implements AutoCloseable {
     private final String role;
-    private final String option;
     private final MoveRequest.Client client;
     private final String servers;
     private final Wire wire;
@@ -38,7 +37,6 @@ final class Side implements AutoCloseable {
     /** @param option the one that names the cluster */
     Side(String role, String option, MoveRequest.Client client, EventLoopGroup io) {
         this.role = role;
-        this.option = option;
         this.client = client;
         this.servers = client.servers();
         this.wire = new Wire(new NettyClusterClient(client.options(), io), client.options(), option);
@@ -46,11 +44,6 @@ final class Side implements AutoCloseable {
 
     Wire wire() {
         return wire;
-    }
-
-    /** The option that has its client file. */
-    String configOption() {
-        return option + "-config";
     }
 
     MirrorLogin login() {

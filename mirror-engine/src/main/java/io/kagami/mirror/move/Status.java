@@ -49,7 +49,7 @@ final class Status {
         if (stored.route() == null) {
             throw new Refused("The directory has no move.");
         }
-        source.refresh(stored.joins().or(stored::knows), false);
+        source.refresh(move.joins().or(stored::knows), false);
         Applications applications = move.applications(source.readGroups());
         Map<String, List<Writer>> writers = new SourceProducers(move.source())
                 .writers(
@@ -61,7 +61,7 @@ final class Status {
         List<Finding> problems =
                 new ArrayList<>(followed.map(MoveProcess.Reading::ofCopy).orElse(List.of()));
         MoveStatus status = read(applications, writers, name -> lagsMs.getOrDefault(name, -1L), problems);
-        return new End(State.STATUS, List.copyOf(stored.topics().keySet()), Users.NONE, problems, status);
+        return new End(State.STATUS, List.copyOf(stored.knownTopics()), Users.NONE, problems, status);
     }
 
     /**
@@ -86,7 +86,7 @@ final class Status {
             lags.putAll(back.lags(problems));
         }
         List<MoveStatus.Group> groups = groups(applications, problems);
-        List<MoveStatus.Topic> topics = stored.topics().keySet().stream()
+        List<MoveStatus.Topic> topics = stored.knownTopics().stream()
                 .map(name -> stage(name).isCopied()
                         ? new MoveStatus.Topic(
                                 name,
@@ -110,6 +110,14 @@ final class Status {
     }
 
     private MoveStatus.Stage stage(String topic) {
+        if (!stored.topics().containsKey(topic)) {
+            // It was created on the target.
+            return stored.isCopiedBack(topic)
+                    ? MoveStatus.Stage.TWO_WAY
+                    : stored.opposite().isIn(topic, Stage.FINISHED)
+                            ? MoveStatus.Stage.ROLLED_BACK
+                            : MoveStatus.Stage.ABANDONED;
+        }
         return switch (stored.topics().get(topic).stage()) {
             case COPYING, REOPENED, STARTING_OVER -> MoveStatus.Stage.COPYING;
             case FINISHED -> stored.isCopiedBack(topic) ? MoveStatus.Stage.TWO_WAY : MoveStatus.Stage.FINISHED;
@@ -164,9 +172,9 @@ final class Status {
 
     /** @param problems has the late commits, and gets the other groups that use the wrong cluster */
     private List<MoveStatus.Group> groups(Applications applications, List<Finding> problems) {
-        Set<String> copied = stored.topics().keySet();
+        Set<String> copied = stored.knownTopics();
         Set<String> oneWay = Set.copyOf(stored.oneWayTopics());
-        Set<String> finished = Set.copyOf(stored.topicsIn(Stage.FINISHED));
+        Set<String> finished = stored.writableTopics();
         Map<String, GroupReader.Group> onSource = source.watch().groups().within(copied);
         Map<String, GroupReader.Group> onTarget =
                 GroupReader.read(move.target().wire(), group -> true).within(copied);

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Set;
+import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
@@ -252,9 +253,9 @@ final class StoredMove {
         return topics.containsKey(topic) || opposite.topics.containsKey(topic);
     }
 
-    /** Whether a topic that is new on the source joins the copy. */
-    Predicate<String> joins() {
-        return back ? name -> false : selection.filter();
+    /** Those that either direction has. */
+    SortedSet<String> knownTopics() {
+        return new TreeSet<>(where(name -> true));
     }
 
     boolean isIn(String topic, Stage... stages) {
@@ -367,8 +368,9 @@ final class StoredMove {
         return groups.getOrDefault(group, Group.NEW).byItself();
     }
 
+    /** Or it has moved with its topics, and has stayed on the target when they returned. */
     boolean hasMovedByItself(String group) {
-        return movesByItself(group) && groups.get(group).switched();
+        return groups.getOrDefault(group, Group.NEW).switched() && (movesByItself(group) || opposite.hasStayed(group));
     }
 
     /** Whether it is known to use the source, although the target has some of its topics. */
@@ -385,13 +387,17 @@ final class StoredMove {
     GroupPlace place(String name, GroupReader.Listing onSource, GroupReader.Listing onTarget, Set<String> within) {
         Group group = groups.getOrDefault(name, Group.NEW);
         GroupReader.Group there = onTarget.get(name).within(within);
+        Map<TopicPartition, Long> here = onSource.get(name).within(within).offsets();
+        // Whatever the source has for a group that still runs where it has stayed is only a trial.
+        boolean runsThere =
+                !group.switched() && opposite.hasStayed(name) && !there.active().isEmpty();
         return new GroupPlace(
-                onSource.get(name).within(within).offsets(),
+                here,
                 there.offsets(),
                 !there.active().isEmpty(),
                 group.left(),
                 group.replaced(),
-                opposite.groups.getOrDefault(name, Group.NEW).left(),
+                runsThere ? here : opposite.groups.getOrDefault(name, Group.NEW).left(),
                 group.switched());
     }
 

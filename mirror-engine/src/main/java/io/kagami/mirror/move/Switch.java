@@ -42,8 +42,16 @@ record Switch(MoveContext move, StoredMove stored) {
 
     private void switchGroup(String name) {
         StoredMove.Group group = stored.groups().computeIfPresent(name, (same, before) -> before.afterSwitch());
-        if (group != null) {
-            stored.opposite().groups().computeIfPresent(name, (same, before) -> before.afterReturn(group.joined()));
+        StoredMove opposite = stored.opposite();
+        if (group != null
+                && (opposite.groups().containsKey(name)
+                        || group.joined().stream().anyMatch(opposite.topics()::containsKey))) {
+            opposite.groups()
+                    .put(
+                            name,
+                            opposite.groups()
+                                    .getOrDefault(name, StoredMove.Group.NEW)
+                                    .afterReturn(group.joined()));
         }
     }
 

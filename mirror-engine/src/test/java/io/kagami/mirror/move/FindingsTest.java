@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 class FindingsTest {
     private static final String CLUSTER_WORDS =
-            "(?i)`|kagami(?![._])|this cluster|destination|mirror(?!maker)|\\bpush|hand(ed)?.?over|\\bdrain|--(?!force|dir|from-config|to-config|accept-markers)[a-z]";
+            "(?i)`|kagami(?![._])|this cluster|destination|mirror(?!maker)|\\bpush|hand(ed)?.?over|\\bdrain|--(?!force|dir|exclude|abandon|from-config|to-config|accept-markers)[a-z]";
 
     @Test
     void noNoticeSpeaksOfAKagamiCluster() {

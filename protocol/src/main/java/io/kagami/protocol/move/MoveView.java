@@ -57,6 +57,9 @@ public interface MoveView {
     /** One of the clusters does not respond. */
     void retrying(String reason);
 
+    /** @param servers those of a cluster whose response is overdue, or null for another command of the process */
+    void waitingFor(String servers);
+
     void warn(List<Finding> warnings);
 
     /** The move's node has met a bug. This must end the process. */

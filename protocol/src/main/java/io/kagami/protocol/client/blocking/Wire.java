@@ -27,6 +27,7 @@ import io.kagami.protocol.client.admin.Endpoint;
 import io.kagami.protocol.client.admin.Limits;
 import io.kagami.protocol.client.admin.Result;
 import io.kagami.protocol.codec.PrivateMessages;
+import io.kagami.protocol.platform.Platform;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -52,6 +53,9 @@ public final class Wire implements AutoCloseable {
     private final String option;
     private final long waitMs;
     private final Map<Integer, Connection> connections = new HashMap<>();
+
+    /** Null between two calls. */
+    private volatile Long waitingSinceNanos;
 
     /**
      * Takes the client over: closing the wire closes it.
@@ -219,7 +223,14 @@ public final class Wire implements AutoCloseable {
         return Errors.forCode(errorCode).message();
     }
 
+    /** Whether a call has been waiting for that long. Any thread may ask. */
+    public boolean isWaiting(long ms) {
+        Long since = waitingSinceNanos;
+        return since != null && Platform.nanoTime() - since >= TimeUnit.MILLISECONDS.toNanos(ms);
+    }
+
     public <T> T await(CompletableFuture<T> future) {
+        waitingSinceNanos = Platform.nanoTime();
         try {
             return future.get(waitMs, TimeUnit.MILLISECONDS);
         } catch (ExecutionException e) {
@@ -245,6 +256,8 @@ public final class Wire implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new Refused("Interrupted while waiting for the cluster at " + address, e);
+        } finally {
+            waitingSinceNanos = null;
         }
     }
 
