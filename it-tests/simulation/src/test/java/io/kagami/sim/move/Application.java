@@ -8,9 +8,10 @@ import java.util.stream.IntStream;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.requests.ListOffsetsRequest;
 import org.apache.kafka.common.utils.Utils;
 
-/** A producer and a consumer group with the name of their topic. It runs on the old cluster, stops, and continues on the new one. */
+/** A producer and a consumer group with the name of their topic. It runs on one cluster, stops, and continues on the other. */
 final class Application {
     private static final int LARGE_BYTES = 5_000;
 
@@ -52,13 +53,15 @@ final class Application {
         world.audit.inUseOnNext.add(topic);
         repeat(world.next, 2_000, () -> {
             int partition = random.nextInt(world.next.logs(topic).size());
-            writeToNewCluster(partition);
+            if (!transact(world.next.log(topic, partition))) {
+                writeToNewCluster(partition);
+            }
             if (cluster == world.next) {
                 world.next.groups.commit(
                         topic,
                         topic,
                         partition,
-                        world.next.log(topic, partition).shown(),
+                        world.next.log(topic, partition).committedOffset(ListOffsetsRequest.LATEST_TIMESTAMP),
                         -1);
             }
         });
@@ -84,7 +87,7 @@ final class Application {
     void stop() {
         if (cluster != null) {
             world.simulated.note("application", topic + " stops");
-            world.old.logs(topic).forEach(this::endTransaction);
+            cluster.logs(topic).forEach(this::endTransaction);
             cluster.groups.active.remove(topic);
             world.audit.inUse.remove(topic);
             world.audit.inUseOnNext.remove(topic);
@@ -95,16 +98,26 @@ final class Application {
     private void useOldCluster() {
         int partition = random.nextInt(world.old.logs(topic).size());
         SourceLog log = world.old.log(topic, partition);
-        if (transactional && random.nextInt(3) == 0) {
-            log.appendTransactional(producerId);
-        } else if (log.firstUnstable != Long.MAX_VALUE) {
-            endTransaction(log);
-        } else if (random.nextInt(40) == 0) {
-            IntStream.range(0, MoveWorld.BUFFER_BYTES / 2 / LARGE_BYTES).forEach(each -> log.put(record(LARGE_BYTES)));
-        } else {
-            world.old.produce(log);
+        if (!transact(log)) {
+            if (random.nextInt(40) == 0) {
+                IntStream.range(0, MoveWorld.BUFFER_BYTES / 2 / LARGE_BYTES)
+                        .forEach(each -> log.put(record(LARGE_BYTES)));
+            } else {
+                world.old.produce(log);
+            }
         }
         commit(partition);
+    }
+
+    /** Returns whether it has continued or ended a transaction. */
+    private boolean transact(SourceLog log) {
+        if (transactional && random.nextInt(3) == 0) {
+            log.appendTransactional(producerId);
+            return true;
+        }
+        boolean open = log.firstUnstable != Long.MAX_VALUE;
+        endTransaction(log);
+        return open;
     }
 
     void commit(int partition) {
@@ -128,6 +141,15 @@ final class Application {
         if (offset >= 0) {
             world.audit.onForeignWrite(log, offset, record);
         }
+    }
+
+    /** An instance that nobody has stopped writes once. */
+    void writeForgotten(Source on) {
+        SourceLog log = on.log(topic, random.nextInt(on.logs(topic).size()));
+        SimpleRecord record = record(20);
+        world.simulated.note("FAULT", "a forgotten producer writes to " + topic + " on " + on.clusterId);
+        world.audit.onForgottenWrite(log, record);
+        world.apis(on).writeAndWait(log, MemoryRecords.withRecords(Compression.NONE, record));
     }
 
     private SimpleRecord record(int valueBytes) {

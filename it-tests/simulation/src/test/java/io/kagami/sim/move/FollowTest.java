@@ -19,9 +19,12 @@ import io.kagami.protocol.move.Outcome;
 import io.kagami.protocol.move.Selection;
 import io.kagami.sim.source.SourceLog;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A process with {@code --follow}, the commands beside it, and {@code --status}. */
 class FollowTest {
@@ -128,6 +131,7 @@ class FollowTest {
 
             assertThat(problems(world)).containsExactly("RETENTION_GAP");
             assertThat(errors(world.run(STATUS))).containsExactly("RETENTION_GAP");
+            assertThat(errors(world.run(FINISH))).containsExactly("RETENTION_GAP");
             finished(world.run(FINISH, FORCE));
             assertThat(problems(world)).isEmpty();
         });
@@ -191,6 +195,47 @@ class FollowTest {
             MoveStatus done = world.run(STATUS).status();
             assertThat(done.next()).isEmpty();
             assertThat(done.groups()).extracting(MoveStatus.Group::cluster).containsExactly(Cluster.TARGET);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theStatusSoonSaysWhichClusterHangs(boolean followed) {
+        simulate(world -> {
+            world.create(ORDERS, 1);
+            world.copyAll();
+            if (followed) {
+                world.follow();
+            }
+            world.run(STATUS);
+            assertThat(world.command.awaited).isEmpty();
+
+            List<Runnable> restores = world.next.nodes.values().stream()
+                    .map(broker -> world.simulated.isolate(broker.machine()))
+                    .toList();
+            world.simulated.sleep(5_000);
+            MoveWorld.Command status = world.start(STATUS);
+            world.simulated.sleep(4_000);
+            assertThat(status.awaited).containsOnly(Optional.of(world.next.bootstrapServers()));
+
+            restores.forEach(Runnable::run);
+            status.await();
+            status.awaited.clear();
+            world.simulated.sleep(5_000);
+            assertThat(status.awaited).isEmpty();
+        });
+    }
+
+    @Test
+    void theStatusSoonSaysThatItWaitsForItsTurn() {
+        simulate(world -> {
+            follow(world);
+            MoveWorld.Command finish = world.start(FINISH);
+            finish.onEvent = event -> world.simulated.sleep(event == Event.HANDING_OVER ? 4_000 : 0);
+            world.simulated.await(60_000, () -> finish.events.contains(Event.HANDING_OVER), () -> "No handover");
+
+            assertThat(world.run(STATUS).state()).isEqualTo(Outcome.State.STATUS);
+            assertThat(world.command.awaited).containsOnly(Optional.empty());
         });
     }
 

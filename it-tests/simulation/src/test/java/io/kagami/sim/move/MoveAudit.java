@@ -15,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -55,6 +56,15 @@ final class MoveAudit {
     /** By topic, the old cluster when the command began or last changed the topic's offsets or configs on the new one. It cannot know later writes. */
     private final Map<String, Snapshot> known = new TreeMap<>();
 
+    /** By log, what forgotten producers have sent to it in {@link Waves}. */
+    private final Map<SourceLog, NavigableMap<Long, SimpleRecord>> forgotten = new LinkedHashMap<>();
+
+    /** By log, its end before the first of those records that no command can know yet. */
+    private final Map<SourceLog, Long> unknownFrom = new LinkedHashMap<>();
+
+    /** By topic, its configs where it was created, before any copy has turned its retention off. */
+    private final Map<String, Map<String, String>> ownConfigs = new TreeMap<>();
+
     /** @param offsets by group and partition */
     private record Snapshot(List<Long> ends, Map<String, List<Long>> offsets) {}
 
@@ -66,6 +76,36 @@ final class MoveAudit {
         foreign.computeIfAbsent(log, any -> new TreeMap<>()).put(offset, record);
     }
 
+    /** Just before the append. */
+    void onForgottenWrite(SourceLog log, SimpleRecord record) {
+        forgotten.computeIfAbsent(log, any -> new TreeMap<>()).put(log.end, record);
+        unknownFrom.putIfAbsent(log, log.end);
+    }
+
+    boolean isForgotten(SourceLog log, SimpleRecord record) {
+        return forgotten.containsKey(log) && forgotten.get(log).containsValue(record);
+    }
+
+    /** The first offset at which a forgotten producer has given the log a record that the other cluster lacks there, or {@link Long#MAX_VALUE}. */
+    long partsAt(Source cluster, String topic, int partition) {
+        SourceLog log = cluster.log(topic, partition);
+        SourceLog other = world.apis(world.other(cluster)).find(topic, partition);
+        return !forgotten.containsKey(log) || other == null
+                ? Long.MAX_VALUE
+                : visible(log, forgotten.get(log).firstKey()).entrySet().stream()
+                        .filter(entry -> isForgotten(log, entry.getValue())
+                                && !entry.getValue()
+                                        .equals(visible(other, entry.getKey()).get(entry.getKey())))
+                        .mapToLong(Map.Entry::getKey)
+                        .findFirst()
+                        .orElse(Long.MAX_VALUE);
+    }
+
+    /** The cluster on which a command has last told the topic's writers to run. */
+    Source home(String topic) {
+        return moved.contains(topic) ? world.next : world.old;
+    }
+
     /** The operator has saved what only the new cluster has. */
     void onSaved(String topic) {
         world.next.logs(topic).forEach(foreign::remove);
@@ -74,6 +114,13 @@ final class MoveAudit {
     void onCommand(Set<Option> options) {
         mayWriteBack |= options.contains(Option.ROLL_BACK) || options.contains(Option.TWO_WAY);
         world.old.topics.keySet().forEach(this::remember);
+        unknownFrom.clear();
+        for (Source cluster : List.of(world.old, world.next)) {
+            cluster.topics
+                    .keySet()
+                    .forEach(topic -> ownConfigs.computeIfAbsent(
+                            topic, any -> Map.copyOf(world.apis(cluster).configs(topic))));
+        }
     }
 
     private void remember(String topic) {
@@ -104,6 +151,11 @@ final class MoveAudit {
             require(
                     !world.next.groups.active.contains(commit.groupId()),
                     () -> "The offsets of " + commit.groupId() + " are set back while it runs");
+        } else if (request instanceof IncrementalAlterConfigsRequestData alter && !alter.validateOnly()) {
+            alter.resources().stream()
+                    .filter(resource -> world.next.topics.containsKey(resource.resourceName()))
+                    .forEach(
+                            resource -> world.next.logs(resource.resourceName()).forEach(unknownFrom::remove));
         }
     }
 
@@ -129,7 +181,7 @@ final class MoveAudit {
     void onOutcome(Outcome outcome, Set<Option> options) {
         Source to = options.contains(Option.ROLL_BACK) ? world.old : world.next;
         if (to == world.old) {
-            outcome.receipts().forEach(receipt -> checkRollback(receipt.topic(), outcome));
+            outcome.receipts().forEach(receipt -> checkRollback(receipt.topic(), outcome, options));
         } else {
             checkForward(outcome, options);
         }
@@ -142,20 +194,23 @@ final class MoveAudit {
         checkForeignRecords();
     }
 
-    /** No scenario writes to the new cluster behind a rollback's back unless it expects a failure. */
-    private void checkRollback(String topic, Outcome outcome) {
+    private void checkRollback(String topic, Outcome outcome, Set<Option> options) {
         require(!inUseOnNext.contains(topic), () -> topic + " has rolled back while its applications run");
         require(!world.receiptTopics().contains(topic), () -> topic + " still has the receipt of its finish");
-        if (outcome.errors().isEmpty() && moved.remove(topic)) {
+        if (moved.remove(topic)) {
             for (int partition = 0; partition < world.next.logs(topic).size(); partition++) {
                 SourceLog log = world.next.log(topic, partition);
                 SourceLog original = world.old.log(topic, partition);
                 long from = Math.max(log.start, original.start);
+                boolean lacksLate = reports(outcome, topic, Code.SOURCE_CHANGED) && forgotten.containsKey(log);
+                long end = lacksLate ? partsAt(world.next, topic, partition) : unknownFrom.getOrDefault(log, log.end);
+                long common = Math.min(end, log.end);
                 require(
-                        original.end == log.end
+                        original.end >= common
+                                && original.end <= log.end
                                 && visible(original)
-                                        .tailMap(from)
-                                        .equals(visible(log).tailMap(from)),
+                                        .subMap(from, common)
+                                        .equals(visible(log).subMap(from, common)),
                         () -> "The clusters have other records in " + topic + " after its rollback");
                 long offset = MoveWorld.offset(world.next, topic, topic, partition);
                 require(
@@ -164,8 +219,13 @@ final class MoveAudit {
                                 || offset == MoveWorld.offset(world.old, topic, topic, partition),
                         () -> "The group " + topic + " has not got its offset " + offset + " back");
             }
-            checkConfigs(topic);
+            checkConfigs(world.old, topic, options);
         }
+    }
+
+    private static boolean reports(Outcome outcome, String topic, Enum<?> code) {
+        return Stream.concat(outcome.warnings().stream(), outcome.errors().stream())
+                .anyMatch(finding -> finding.is(code) && topic.equals(finding.topic()));
     }
 
     private void checkForward(Outcome outcome, Set<Option> options) {
@@ -179,7 +239,7 @@ final class MoveAudit {
         require(
                 world.receiptTopics().containsAll(receipts),
                 () -> "The file has " + world.receiptTopics() + " instead of " + receipts);
-        receipts.forEach(topic -> checkSwitch(topic, outcome));
+        receipts.forEach(topic -> checkSwitch(topic, outcome, options));
         if (outcome.state() == State.ABANDONED && !options.contains(Option.FORCE)) {
             outcome.topics().stream()
                     .filter(topic -> world.next.topics.containsKey(topic) && !hasForeignRecords(topic))
@@ -191,10 +251,9 @@ final class MoveAudit {
         return world.next.logs(topic).stream().anyMatch(foreign::containsKey);
     }
 
-    private void checkSwitch(String topic, Outcome outcome) {
+    private void checkSwitch(String topic, Outcome outcome, Set<Option> options) {
         require(!inUse.contains(topic), () -> topic + " has finished while its applications run");
-        Predicate<Enum<?>> reports = code -> Stream.concat(outcome.warnings().stream(), outcome.errors().stream())
-                .anyMatch(finding -> finding.is(code) && topic.equals(finding.topic()));
+        Predicate<Enum<?>> reports = code -> reports(outcome, topic, code);
         if (reports.test(Code.SOURCE_CHANGED)) {
             lacksLateRecords.add(topic);
         }
@@ -204,7 +263,10 @@ final class MoveAudit {
                 checkRecords(
                         topic,
                         partition,
-                        before.ends().get(partition),
+                        // Only the copy back can tell its own records on the old cluster from a forgotten producer's.
+                        mayWriteBack && moved.contains(topic)
+                                ? Math.min(before.ends().get(partition), partsAt(world.old, topic, partition))
+                                : before.ends().get(partition),
                         reports.test(StatusCode.RETENTION_GAP),
                         reports.test(Code.START_POSITION));
             }
@@ -214,7 +276,7 @@ final class MoveAudit {
         }
         // The copy back turns the old cluster's retention off.
         if (world.old.topics.containsKey(topic) && !(mayWriteBack && moved.contains(topic))) {
-            checkConfigs(topic);
+            checkConfigs(world.next, topic, options);
         }
         moved.add(topic);
     }
@@ -260,6 +322,21 @@ final class MoveAudit {
         });
     }
 
+    /** The copy of {@code --two-way} may have begun, if an earlier command has died after the switch. */
+    private void checkConfigs(Source to, String topic, Set<Option> options) {
+        if (options.contains(Option.TWO_WAY)) {
+            checkOwnConfigs(to, topic);
+        } else {
+            checkConfigs(topic);
+        }
+    }
+
+    void checkOwnConfigs(Source cluster, String topic) {
+        require(
+                world.apis(cluster).configs(topic).equals(ownConfigs.get(topic)),
+                () -> topic + " has the configs " + cluster.configs.get(topic) + " on " + cluster.clusterId);
+    }
+
     void checkConfigs(String topic) {
         require(
                 world.nextApis.configs(topic).equals(world.oldApis.configs(topic)),
@@ -284,8 +361,16 @@ final class MoveAudit {
 
     /** What a {@code read_committed} consumer has ever been able to get. */
     static NavigableMap<Long, SimpleRecord> visible(SourceLog log) {
-        return PushAudit.visible(
-                log.history.values().stream().map(SourceLog.Batch::decode).toList());
+        return visible(log, 0);
+    }
+
+    /** From that offset on. */
+    static NavigableMap<Long, SimpleRecord> visible(SourceLog log, long from) {
+        long base = Objects.requireNonNullElse(log.history.floorKey(from), from);
+        return PushAudit.visible(log.history.tailMap(base).values().stream()
+                        .map(SourceLog.Batch::decode)
+                        .toList())
+                .tailMap(from, true);
     }
 
     private static void require(boolean holds, Supplier<String> otherwise) {

@@ -1,9 +1,11 @@
 package io.kagami.sim.move;
 
+import static io.kagami.sim.move.MoveOperator.has;
+import static io.kagami.sim.move.MoveOperator.only;
+
 import io.kagami.protocol.move.Finding;
 import io.kagami.protocol.move.Finding.Code;
 import io.kagami.protocol.move.MoveRequest.Option;
-import io.kagami.protocol.move.MoveView.Event;
 import io.kagami.protocol.move.Outcome;
 import io.kagami.protocol.move.Outcome.State;
 import io.kagami.protocol.move.Selection;
@@ -20,17 +22,15 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
  * A whole move, by an operator who follows the guide. Applications run on the old cluster while it is copied, stop in any order, and start on the new
  * cluster once they have a receipt. Readers can go before their topics, and a process can follow.
- * Commands are killed at any step, and forgotten clients use the old cluster during and after the switch.
+ * Commands are killed at any step, and forgotten clients use the old cluster during and after the switch. {@link Waves} follow, and in some seeds are all.
  *
  * <p>{@link MoveAudit} judges every outcome. Here, only a hazard may make a command fail for a reason that needs the operator.
  */
@@ -60,6 +60,16 @@ final class MoveSwarm {
         ROLLBACK_REFUSED,
         READER_STAYED,
         FINISHED_AGAIN,
+        FINISHED_TWO_WAY,
+        ROLLED_BACK_TWO_WAY,
+        TWO_WAY_ADDED,
+        READER_RETURNED,
+        READER_REFUSED,
+        COPY_BACK_ENDED,
+        COPY_KEPT_FOR_READER,
+        STEP_GIVEN_UP,
+        FORGOTTEN_PRODUCER_REPORTED,
+        GROUP_ON_BOTH_REPORTED,
         COMPACTED_WITHOUT_MARKERS
     }
 
@@ -81,14 +91,11 @@ final class MoveSwarm {
     private final List<Application> applications = new ArrayList<>();
     private final Set<Application> switching = new HashSet<>();
     private final List<Reader> readers = new ArrayList<>();
-    private final boolean follows;
 
     /** Whether the new cluster takes markers. If not, no application has transactions. */
     private final boolean marks;
 
-    private boolean accepted;
-    private final MoveFaults faults;
-    private final List<Fault> kinds;
+    private final MoveOperator operator;
     private final Hazard hazard;
 
     /** Null unless that hazard has struck. */
@@ -98,19 +105,15 @@ final class MoveSwarm {
         this.world = new MoveWorld(simulated);
         this.reached = reached;
         this.random = simulated.scheduler().newRandom();
-        this.faults = new MoveFaults(world, applications);
-        this.kinds = Stream.concat(
-                        Stream.of(pick(List.of(Fault.KILL, Fault.POWER_FAILURE)), pick(Fault.LATE)),
-                        Stream.generate(() -> pick(List.of(Fault.values()))).limit(random.nextInt(1, 6)))
-                .collect(Collectors.toCollection(ArrayList::new));
-        this.hazard = random.nextBoolean() ? Hazard.NONE : pick(List.of(Hazard.values()));
-        world.nextApis.replicationMsMax = pick(List.of(5, 50, 200));
-        this.follows = random.nextBoolean();
+        this.operator = new MoveOperator(world, applications, reached);
+        this.hazard = random.nextBoolean() ? Hazard.NONE : operator.pick(List.of(Hazard.values()));
+        world.nextApis.replicationMsMax = operator.pick(List.of(5, 50, 200));
+        world.oldApis.replicationMsMax = operator.pick(List.of(5, 50, 200));
         this.marks = random.nextInt(4) > 0;
         if (!marks) {
             world.nextApis.denyCluster();
         }
-        simulated.describe(hazard + " " + kinds + (follows ? " followed" : "") + (marks ? "" : " without markers"));
+        simulated.describe(hazard + " " + operator.kinds + (marks ? "" : " without markers"));
     }
 
     /** Returns the hash of the run. */
@@ -121,16 +124,26 @@ final class MoveSwarm {
     private void run() {
         IntStream.range(0, random.nextInt(1, 3)).forEach(each -> addApplication());
         Selection all = new Selection(List.of("all"), List.of());
+        boolean accepted = false;
         for (int attempt = 0; !accepted; attempt++) {
-            accepted = attempt(all, attempt < 2, false, Option.YES)
+            accepted = operator.attempt(all, attempt < 2, false, Option.YES)
                     .filter(outcome -> outcome.route() != null && outcome.state() != State.REFUSED)
                     .isPresent();
             require(accepted || attempt < 2, () -> "The move does not begin");
         }
+        operator.follows = random.nextBoolean();
+        if (hazard != Hazard.NONE || random.nextInt(4) == 0) {
+            moveAll();
+        }
+        new Waves(world, operator, applications, readers, marks).run(this::addApplication);
+    }
+
+    /** Leaves every application running on the new cluster. */
+    private void moveAll() {
         if (random.nextInt(4) == 0) {
             addApplication();
         }
-        strikeHazard(pick(applications));
+        strikeHazard(operator.pick(applications));
         if (random.nextInt(3) == 0) {
             finishTooEarly();
         }
@@ -142,54 +155,15 @@ final class MoveSwarm {
         }
         finish(applications);
         for (int round = random.nextInt(3); round > 0; round--) {
-            faults.strike(pick(List.of(Fault.LATE_RECORD, Fault.LATE_PARTITION)));
+            operator.faults.strike(operator.pick(List.of(Fault.LATE_RECORD, Fault.LATE_PARTITION)));
             finish(applications);
         }
         applications.forEach(application -> world.audit.checkConfigs(application.topic));
-        if (random.nextBoolean()) {
-            rollBack(pick(applications));
-        }
-    }
-
-    /** The application returns to the old cluster, and then moves again. No forgotten client is left. */
-    private void rollBack(Application application) {
-        kinds.removeAll(Fault.LATE);
         world.simulated.sleep(30_000);
-        String topic = application.topic;
-        List<Reader> own =
-                readers.stream().filter(reader -> reader.topic.equals(topic)).toList();
-        if (switching.add(application)) {
-            application.switchOver();
-        }
+        applications.stream().filter(switching::add).forEach(Application::switchOver);
         // A forgotten client may have used the old cluster after the last finish.
+        operator.kinds.removeAll(Fault.LATE);
         finish(applications);
-        boolean twoWay = follows && marks && random.nextBoolean();
-        world.simulated.sleep(random.nextInt(10_000));
-        world.simulated.scheduler().after(random.nextInt(8_000), application::stop);
-        own.stream().filter(reader -> !twoWay || random.nextBoolean()).forEach(Reader::stop);
-        Option[] options = twoWay ? new Option[] {Option.ROLL_BACK, Option.TWO_WAY} : new Option[] {Option.ROLL_BACK};
-        Optional<Outcome> last = Optional.empty();
-        for (int count = 0, faulty = random.nextInt(3);
-                last.filter(MoveSwarm::isComplete).isEmpty();
-                count++) {
-            Optional<Outcome> failed = last;
-            if (last.filter(outcome -> outcome.state() == State.REFUSED && has(outcome, Code.SOURCE_CHANGED))
-                    .isPresent()) {
-                require(world.audit.lacksLateRecords.contains(topic), Invariant.NO_NEEDLESS_FAILURE, failed::toString);
-                reached.accept(Reached.ROLLBACK_REFUSED);
-                return;
-            }
-            require(count <= faulty, () -> "A rollback without a fault ends with " + failed);
-            last = attempt(only(List.of(topic)), count < faulty, true, options);
-        }
-        reached.accept(Reached.ROLLED_BACK);
-        reach(Reached.READER_STAYED, !last.orElseThrow().staying().isEmpty());
-        switching.remove(application);
-        application.start(2_000);
-        own.forEach(Reader::resume);
-        world.simulated.sleep(random.nextInt(20_000));
-        finish(List.of(application));
-        reached.accept(Reached.FINISHED_AGAIN);
     }
 
     private void addApplication() {
@@ -202,9 +176,9 @@ final class MoveSwarm {
             world.old.produce(world.old.log(topic, 0));
         }
         applications.add(new Application(world, topic, marks && !compacted && random.nextBoolean()));
-        applications.getLast().start(pick(List.of(300, 2_000)));
-        reach(Reached.COMPACTED_WITHOUT_MARKERS, compacted && !marks);
-        for (int count = compacted && !marks ? 0 : random.nextInt(3); count > 0; count--) {
+        applications.getLast().start(operator.pick(List.of(300, 2_000)));
+        operator.reach(Reached.COMPACTED_WITHOUT_MARKERS, compacted && !marks);
+        for (int count = compacted && !marks ? 0 : Math.min(2, random.nextInt(5)); count > 0; count--) {
             readers.add(new Reader(world, topic + "-reader-" + count, topic));
             readers.getLast().start(world.old);
         }
@@ -218,7 +192,7 @@ final class MoveSwarm {
                 repeat(Selection.NONE, List.of(reader.group));
                 require(reader.hasReceipt(), () -> reader.group + " has not moved");
                 world.simulated.sleep(random.nextInt(20_000));
-                reach(Reached.READER_BEFORE_ITS_TOPIC, reader.received > 0);
+                operator.reach(Reached.READER_BEFORE_ITS_TOPIC, reader.received > 0);
                 if (random.nextInt(3) == 0) {
                     reader.commitOnOldCluster();
                 }
@@ -243,7 +217,7 @@ final class MoveSwarm {
             }
             case ABANDONMENT -> {
                 abandonedTopic = topic;
-                attempt(only(List.of(topic)), true, false, Option.ABANDON, Option.YES)
+                operator.attempt(only(List.of(topic)), true, false, Option.ABANDON, Option.YES)
                         .filter(outcome -> outcome.state() == State.ABANDONED)
                         .ifPresent(outcome -> reached.accept(Reached.ABANDONED));
             }
@@ -278,7 +252,7 @@ final class MoveSwarm {
         }
         repeat(selection, List.of());
         require(world.audit.moved.containsAll(topics), () -> "Only " + world.audit.moved + " have moved");
-        reach(Reached.FINISHED_BESIDE_FOLLOWER, world.isFollowed());
+        operator.reach(Reached.FINISHED_BESIDE_FOLLOWER, world.isFollowed());
     }
 
     /** Until the finish succeeds. */
@@ -290,8 +264,8 @@ final class MoveSwarm {
             require(count < COMMANDS_MAX, () -> "The remedies lead to no receipt: " + failed);
             boolean forces = last.filter(this::followRemedies).isPresent();
             last = forces
-                    ? attempt(selection, groups, count < faulty, true, Option.FINISH, Option.FORCE)
-                    : attempt(selection, groups, count < faulty, true, Option.FINISH);
+                    ? operator.attempt(selection, groups, count < faulty, true, Option.FINISH, Option.FORCE)
+                    : operator.attempt(selection, groups, count < faulty, true, Option.FINISH);
             last.ifPresent(this::switchOver);
         }
     }
@@ -311,7 +285,9 @@ final class MoveSwarm {
             if (outcome.receipts().stream().anyMatch(receipt -> receipt.topic().equals(application.topic))
                     && random.nextBoolean()
                     && switching.add(application)) {
-                world.simulated.scheduler().after(random.nextInt(pick(List.of(1, 30_000))), application::switchOver);
+                world.simulated
+                        .scheduler()
+                        .after(random.nextInt(operator.pick(List.of(1, 30_000))), application::switchOver);
             }
         }
         readers.stream().filter(Reader::hasReceipt).forEach(Reader::resume);
@@ -319,7 +295,7 @@ final class MoveSwarm {
                         Code.SOURCE_CHANGED, Reached.LATE_RECORDS_ACCEPTED,
                         Code.OFFSETS_DIFFER, Reached.OTHER_OFFSETS_ACCEPTED,
                         StatusCode.RETENTION_GAP, Reached.RETENTION_GAP_ACCEPTED)
-                .forEach((code, accepted) -> reach(
+                .forEach((code, accepted) -> operator.reach(
                         accepted,
                         outcome.state() == State.FINISHED
                                 && outcome.warnings().stream().anyMatch(warning -> warning.is(code))));
@@ -337,7 +313,7 @@ final class MoveSwarm {
                             hazard == Hazard.FOREIGN_WRITE || hazard == Hazard.ABANDONMENT,
                             Invariant.NO_NEEDLESS_FAILURE,
                             error::toString);
-                    startOver(error.topic());
+                    operator.startOver(error.topic());
                 }
                 case ABANDON, ROLL_BACK_GROUP, END_COPY_BACK ->
                     require(false, Invariant.NO_NEEDLESS_FAILURE, error::toString);
@@ -347,7 +323,7 @@ final class MoveSwarm {
                     // A group cannot move to a topic that was abandoned.
                     if (error.is(Code.APPLICATION_SPLIT) || error.is(Code.NO_GROUP)) {
                         require(abandonedTopic != null, Invariant.NO_NEEDLESS_FAILURE, error::toString);
-                        startOver(abandonedTopic);
+                        operator.startOver(abandonedTopic);
                     }
                 }
             }
@@ -356,86 +332,11 @@ final class MoveSwarm {
     }
 
     private void moveAgain(String group) {
-        Optional<Outcome> outcome = attempt(Selection.NONE, List.of(group), random.nextBoolean(), true, Option.FINISH);
+        Optional<Outcome> outcome =
+                operator.attempt(Selection.NONE, List.of(group), random.nextBoolean(), true, Option.FINISH);
         if (outcome.filter(refused -> has(refused, Code.GROUP_ON_BOTH)).isPresent()) {
-            attempt(Selection.NONE, List.of(group), false, true, Option.FINISH, Option.FORCE);
+            operator.attempt(Selection.NONE, List.of(group), false, true, Option.FINISH, Option.FORCE);
             reached.accept(Reached.GROUP_ON_BOTH_ACCEPTED);
-        }
-    }
-
-    /** The operator tries it without saving anything first. */
-    private void startOver(String topic) {
-        Selection selection = only(List.of(topic));
-        Optional<Outcome> outcome = attempt(selection, random.nextBoolean(), false, Option.START_OVER, Option.YES);
-        if (outcome.filter(refused -> has(refused, Code.TARGET_TOPIC_USED)).isPresent()) {
-            reached.accept(Reached.LAST_COPY_KEPT);
-            world.audit.onSaved(topic);
-            world.next.delete(topic);
-            outcome = attempt(selection, false, false, Option.START_OVER, Option.YES);
-        }
-        reach(
-                Reached.STARTED_OVER,
-                outcome.filter(ended -> ended.state() == State.CAUGHT_UP).isPresent());
-    }
-
-    private Optional<Outcome> attempt(Selection selection, boolean faulty, boolean finishes, Option... options) {
-        return attempt(selection, List.of(), faulty, finishes, options);
-    }
-
-    /** Empty if the command was killed. A supervisor first restarts the process that follows. */
-    private Optional<Outcome> attempt(
-            Selection selection, List<String> groups, boolean faulty, boolean finishes, Option... options) {
-        if (follows && accepted && !world.isFollowed()) {
-            world.follow();
-        }
-        boolean prompts = selection.equals(Selection.NONE)
-                && groups.isEmpty()
-                && List.of(options).equals(List.of(Option.FINISH))
-                && random.nextInt(4) == 0;
-        MoveWorld.Command command =
-                world.start(selection, groups, MoveWorld.TIMEOUT_MS, prompts ? new Option[0] : options);
-        if (prompts) {
-            command.reply = new CompletableFuture<>();
-            world.simulated.scheduler().after(random.nextInt(10_000), () -> command.reply.complete(true));
-        }
-        faults.arm(
-                Stream.generate(() -> pick(kinds))
-                        .limit(faulty ? random.nextInt(1, 4) : 0)
-                        .toList(),
-                finishes && groups.isEmpty() && random.nextInt(4) > 0);
-        Optional<Outcome> outcome = command.await();
-        faults.end();
-        boolean finished =
-                outcome.filter(ended -> ended.state() == State.FINISHED).isPresent();
-        reach(
-                command.events.contains(Event.HANDING_OVER) ? Reached.KILLED_HANDOVER : Reached.KILLED_COPY,
-                outcome.isEmpty());
-        reach(Reached.FINISHED_AT_PROMPT, prompts && finished);
-        reach(Reached.JOINED_TOPIC, command.events.contains(Event.JOINED));
-        reach(Reached.LATE_RECORDS_COPIED, command.events.contains(Event.REOPENED) && finished);
-        outcome.filter(ended -> !faulty)
-                .ifPresent(ended -> require(
-                        Stream.of(Code.ERROR, Code.NO_PROGRESS, Code.SOURCE_IN_USE)
-                                .noneMatch(code -> has(ended, code)),
-                        () -> "A command without a fault ends with " + ended.errors()));
-        return outcome;
-    }
-
-    private static Selection only(List<String> topics) {
-        return new Selection(topics, List.of());
-    }
-
-    private static boolean has(Outcome outcome, Enum<?> code) {
-        return outcome.errors().stream().anyMatch(error -> error.is(code));
-    }
-
-    private <T> T pick(List<T> choices) {
-        return choices.get(random.nextInt(choices.size()));
-    }
-
-    private void reach(Reached what, boolean condition) {
-        if (condition) {
-            reached.accept(what);
         }
     }
 

@@ -16,6 +16,7 @@ import io.kagami.protocol.move.Outcome;
 import io.kagami.protocol.move.Outcome.State;
 import io.kagami.protocol.move.Selection;
 import io.kagami.sim.source.SourceLog;
+import io.kagami.sim.source.Transactions;
 import io.kagami.sim.source.WriteFault;
 import java.util.List;
 import java.util.Map;
@@ -241,9 +242,22 @@ class MoveTest {
             atCommit(world, () -> world.old.groups.commit(TOPIC, TOPIC, 0, 2, -1));
 
             assertThat(errors(world.run(FINISH, FORCE))).containsExactly("OFFSETS_DIFFER");
+            world.next.groups.commit(TOPIC, TOPIC, 0, 0, -1);
             assertThat(errors(world.run(FINISH))).containsExactly("OFFSETS_DIFFER");
             assertThat(world.receiptTopics()).isEmpty();
             assertThat(warnings(finished(world.run(FINISH, FORCE)))).containsExactly("OFFSETS_DIFFER");
+        });
+    }
+
+    @Test
+    void aLaterCommandSetsTheOffsetsAgainIfTheGroupHasNotUsedTheTarget() {
+        simulate(world -> {
+            copied(world);
+            atCommit(world, () -> world.old.groups.commit(TOPIC, TOPIC, 0, 2, -1));
+
+            assertThat(errors(world.run(FINISH))).containsExactly("OFFSETS_DIFFER");
+            assertThat(warnings(finished(world.run(FINISH)))).isEmpty();
+            assertThat(MoveWorld.offset(world.next, TOPIC, TOPIC, 0)).isEqualTo(2);
         });
     }
 
@@ -298,7 +312,7 @@ class MoveTest {
             world.create(TOPIC, 1);
 
             assertThat(errors(world.run(List.of(TOPIC), YES))).containsExactly("APPLICATION_SPLIT");
-            assertThat(world.next.topics).isEmpty();
+            assertThat(world.next.topics).containsOnlyKeys(Transactions.OFFSETS, Transactions.STATES);
             world.copyAll();
             assertThat(errors(world.run(List.of(TOPIC), FINISH))).containsExactly("APPLICATION_SPLIT");
         });

@@ -67,10 +67,11 @@ final class MoveWorld {
     final Target oldApis;
     final Target nextApis;
     final Transactions transactions;
+    final Transactions nextTransactions;
     final Machine machine;
     final MoveAudit audit;
 
-    /** Sees each request but Fetch to the new cluster, and during a rollback to the old, and decides its fault. It must not wait. */
+    /** Sees each request but Fetch to the new cluster, and to the old its appends and those of a command that writes to it, and decides its fault. It must not wait. */
     Function<ApiMessage, WriteFault> faults = request -> WriteFault.NONE;
 
     /** The latest one, which may have ended. */
@@ -91,6 +92,9 @@ final class MoveWorld {
         final MachineProcess process;
         final List<Finding> warnings = new ArrayList<>();
         final List<Event> events = new ArrayList<>();
+
+        /** What it has said that it waits for. */
+        final List<Optional<String>> awaited = new ArrayList<>();
 
         /** Completing it types the word at the prompt. Null without a terminal. */
         CompletableFuture<Boolean> reply;
@@ -227,6 +231,11 @@ final class MoveWorld {
         }
 
         @Override
+        public void waitingFor(String servers) {
+            awaited.add(Optional.ofNullable(servers));
+        }
+
+        @Override
         public void warn(List<Finding> found) {
             warnings.addAll(found);
             found.forEach(warning -> simulated.note("move", "warns of " + warning));
@@ -247,7 +256,7 @@ final class MoveWorld {
         this.oldApis = new Target(old);
         this.nextApis = new Target(next);
         this.transactions = new Transactions(old);
-        new Transactions(next);
+        this.nextTransactions = new Transactions(next);
         this.machine = simulated.newMachine("operator", DISK);
         this.audit = new MoveAudit(this);
         Stream.of(old, next)
@@ -258,7 +267,11 @@ final class MoveWorld {
         nextApis.cleaners.enable(true);
         oldApis.faults = request -> {
             audit.onSourceRequest(request);
-            return command.options.contains(Option.ROLL_BACK) ? faults.apply(request) : WriteFault.NONE;
+            return command.options.contains(Option.ROLL_BACK)
+                            || command.options.contains(Option.TWO_WAY)
+                            || Target.appends(request)
+                    ? faults.apply(request)
+                    : WriteFault.NONE;
         };
         nextApis.faults = request -> {
             audit.onTargetRequest(request);
@@ -292,6 +305,14 @@ final class MoveWorld {
             old.produce(old.log(topic, partition), 3);
             old.groups.commit(topic, topic, partition, 1, -1);
         }
+    }
+
+    Source other(Source cluster) {
+        return cluster == old ? next : old;
+    }
+
+    Target apis(Source cluster) {
+        return cluster == old ? oldApis : nextApis;
     }
 
     /** Does not wait. */

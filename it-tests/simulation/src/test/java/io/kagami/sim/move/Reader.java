@@ -4,9 +4,11 @@ import io.kagami.sim.source.Source;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.Violation;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.Supplier;
@@ -30,6 +32,14 @@ final class Reader {
     /** By partition, the offset of the next record that it has to process. */
     private final Map<Integer, Long> positions = new TreeMap<>();
 
+    /** By partition, the offsets that a forgotten instance has left on the other cluster since the last switch. */
+    private final Map<Integer, Long> strayPositions = new TreeMap<>();
+
+    /** By partition, the offsets and records that any of its instances has got. */
+    private final Map<Integer, Set<Map.Entry<Long, SimpleRecord>>> processed = new TreeMap<>();
+
+    boolean hasSwitched;
+
     /** How often it has advanced on the new cluster. */
     int received;
 
@@ -50,6 +60,10 @@ final class Reader {
         return cluster == other;
     }
 
+    Source home() {
+        return home;
+    }
+
     boolean hasReceipt() {
         return home == world.next;
     }
@@ -67,11 +81,24 @@ final class Reader {
             require(cluster == null, () -> group + " has a receipt while it runs");
             positions.forEach((partition, position) -> {
                 long found = MoveWorld.offset(to, group, topic, partition);
+                // It must read again what only a forgotten producer's cluster has had.
+                long least =
+                        world.audit.partsAt(home, topic, partition) < Long.MAX_VALUE && to == world.audit.home(topic)
+                                ? 0
+                                : position;
                 require(
-                        found >= position && found <= Math.max(position, world.old.log(topic, partition).start),
+                        (found >= least && found <= Math.max(position, world.old.log(topic, partition).start))
+                                || Long.valueOf(found).equals(strayPositions.get(partition)),
                         () -> group + " would continue at " + found + " instead of " + position + " in partition "
                                 + partition);
             });
+        }
+        if (home != to || !strayPositions.isEmpty()) {
+            positions.replaceAll((partition, position) -> MoveWorld.offset(to, group, topic, partition));
+        }
+        if (home != to) {
+            hasSwitched = true;
+            strayPositions.clear();
         }
         home = to;
     }
@@ -115,15 +142,17 @@ final class Reader {
         if (on == world.next
                 ? !world.audit.moved.contains(topic)
                 : comparesOnOldCluster && world.audit.moved.contains(topic)) {
-            check(log, (on == world.next ? world.old : world.next).log(topic, partition), partition, from, to);
+            long common = Math.clamp(world.audit.partsAt(on, topic, partition), from, to);
+            check(log, world.other(on).log(topic, partition), partition, from, common);
         }
+        process(log, partition, from, to);
         commit(on, partition, to);
     }
 
     private void check(SourceLog copy, SourceLog original, int partition, long from, long to) {
-        NavigableMap<Long, SimpleRecord> expected = MoveAudit.visible(original);
+        NavigableMap<Long, SimpleRecord> expected = MoveAudit.visible(original, from);
         NavigableMap<Long, SimpleRecord> got =
-                MoveAudit.visible(copy).subMap(Math.min(to, Math.max(from, copy.start)), true, to, false);
+                MoveAudit.visible(copy, from).subMap(Math.min(to, Math.max(from, copy.start)), true, to, false);
         got.forEach((offset, record) -> require(
                 offset < original.start || record.equals(expected.get(offset)),
                 () -> group + " gets " + record + " at " + offset + " of " + topic + "-" + partition));
@@ -134,6 +163,27 @@ final class Reader {
                 () -> group + " skips records between " + from + " and " + to + " of " + topic + "-" + partition);
     }
 
+    private void process(SourceLog log, int partition, long from, long to) {
+        Set<Map.Entry<Long, SimpleRecord>> got = processed.computeIfAbsent(partition, any -> new HashSet<>());
+        MoveAudit.visible(log, from).headMap(to).forEach((offset, record) -> got.add(Map.entry(offset, record)));
+    }
+
+    /** On the cluster of the topic's writers, it must have got every record below its offsets. */
+    void checkProcessed() {
+        for (int partition = 0; partition < home.logs(topic).size(); partition++) {
+            SourceLog log = home.log(topic, partition);
+            Set<Map.Entry<Long, SimpleRecord>> got = processed.getOrDefault(partition, Set.of());
+            String where = topic + "-" + partition;
+            long end = Math.max(log.start, MoveWorld.offset(home, group, topic, partition));
+            require(end <= log.end, () -> group + " is beyond the end of " + where);
+            MoveAudit.visible(log, log.start)
+                    .headMap(end)
+                    .forEach((offset, record) -> require(
+                            got.contains(Map.entry(offset, record)),
+                            () -> group + " has skipped " + offset + " of " + where));
+        }
+    }
+
     private void commit(Source on, int partition, long offset) {
         on.groups.commit(group, topic, partition, offset, -1);
         positions.put(partition, offset);
@@ -141,7 +191,27 @@ final class Reader {
 
     /** A forgotten instance, which uses {@code assign()}. */
     void commitOnOldCluster() {
-        world.old.groups.commit(group, topic, 0, MoveWorld.offset(world.old, group, topic, 0) == 0 ? 1 : 0, -1);
+        commitAstray(world.old, 0, 0, MoveWorld.offset(world.old, group, topic, 0) == 0 ? 1 : 0);
+    }
+
+    /** Such an instance reads a partition to its end. Returns whether it has got anything. */
+    boolean readAstray(Source on) {
+        int partition = random.nextInt(on.logs(topic).size());
+        SourceLog log = on.log(topic, partition);
+        long from = Math.max(0, MoveWorld.offset(on, group, topic, partition));
+        long stable = Math.min(log.shown(), log.firstUnstable);
+        if (from < stable) {
+            world.simulated.note("FAULT", group + " reads " + partition + " up to " + stable + " on " + on.clusterId);
+            commitAstray(on, partition, from, stable);
+        }
+        return from < stable;
+    }
+
+    private void commitAstray(Source on, int partition, long from, long to) {
+        process(on.log(topic, partition), partition, from, to);
+        on.groups.commit(group, topic, partition, to, -1);
+        IntStream.range(0, on.logs(topic).size())
+                .forEach(each -> strayPositions.put(each, MoveWorld.offset(on, group, topic, each)));
     }
 
     private static void require(boolean holds, Supplier<String> otherwise) {

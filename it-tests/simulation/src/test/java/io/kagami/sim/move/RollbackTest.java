@@ -19,16 +19,23 @@ import io.kagami.protocol.move.Finding;
 import io.kagami.protocol.move.MoveStatus;
 import io.kagami.protocol.move.MoveStatus.Cluster;
 import io.kagami.protocol.move.MoveStatus.Stage;
+import io.kagami.protocol.move.MoveView.Event;
 import io.kagami.protocol.move.Outcome;
 import io.kagami.protocol.move.Selection;
 import io.kagami.sim.source.Source;
 import io.kagami.sim.source.SourceLog;
+import io.kagami.sim.source.WriteFault;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.message.ListOffsetsRequestData;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 import org.junit.jupiter.api.Tag;
@@ -167,6 +174,29 @@ class RollbackTest {
         });
     }
 
+    private static List<String> clientFiles(Outcome outcome) {
+        return outcome.errors().stream()
+                .flatMap(error -> Stream.of("--from-config", "--to-config").filter(error.text()::contains))
+                .toList();
+    }
+
+    @Test
+    void aMissingRightNamesTheClientFileOfItsCluster() {
+        simulate(world -> {
+            moved(world);
+            world.oldApis.deny(ResourceType.TOPIC, AclOperation.WRITE);
+            assertThat(clientFiles(world.rollBack(TOPICS))).containsExactly("--from-config");
+            assertThat(clientFiles(world.run(FINISH, TWO_WAY))).containsExactly("--from-config");
+
+            world.oldApis.allowAll();
+            world.nextApis.denyCluster();
+            assertThat(clientFiles(world.rollBack(TOPICS, TWO_WAY))).containsExactly("--to-config");
+
+            world.next.unreadable.add(TOPIC);
+            assertThat(clientFiles(world.rollBack(TOPICS))).containsExactly("--to-config");
+        });
+    }
+
     @Test
     void protectedRecordsDoNotReturnToAnOpenClusterUnasked() {
         simulate(world -> {
@@ -232,6 +262,178 @@ class RollbackTest {
             }
             finished(world.rollBack(TOPICS));
             status(world);
+        });
+    }
+
+    @Test
+    void aGroupThatHasStayedDoesNotKeepLateRecordsFromTheOldCluster() {
+        simulate(world -> {
+            twoWay(world);
+            finished(world.rollBack(TOPICS));
+            SourceLog log = world.next.log(TOPIC, 0);
+            world.next.produce(log);
+
+            assertThat(finished(world.rollBack(TOPICS)).warnings()).isEmpty();
+            assertThat(world.old.log(TOPIC, 0).end).isEqualTo(log.end);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aTrialOfAGroupThatHasStayedNeitherHoldsTheRollbackNorChangesIt(boolean twoWay) {
+        simulate(world -> {
+            twoWay(world);
+            world.next.groups.commit(GROUP, TOPIC, 0, 0, -1);
+            awaitReader(world, world.old, world.next);
+
+            Outcome outcome = finished(twoWay ? world.rollBack(TOPICS, TWO_WAY) : world.rollBack(TOPICS));
+            assertThat(outcome.staying()).isEmpty();
+            assertThat(offset(world.old, GROUP, TOPIC, 0)).isEqualTo(world.old.log(TOPIC, 0).end);
+        });
+    }
+
+    @Test
+    void aRollbackThatDiesAsItsFetchBeginsStillFetchesOnlyWhatIsNew() {
+        simulate(world -> {
+            moved(world);
+            useNewCluster(world);
+            MoveWorld.Command rollback = world.start(new Selection(TOPICS, List.of()), MoveWorld.TIMEOUT_MS, ROLL_BACK);
+            List<ApiKeys> asked = new ArrayList<>();
+            world.faults = request -> {
+                asked.add(ApiKeys.forId(request.apiKey()));
+                // The plan compares the users last, and the node then looks the topic up.
+                if (asked.getLast() == ApiKeys.METADATA && asked.contains(ApiKeys.DESCRIBE_USER_SCRAM_CREDENTIALS)) {
+                    world.simulated.scheduler().after(0, rollback.process::kill);
+                }
+                return WriteFault.NONE;
+            };
+            assertThat(rollback.await()).isEmpty();
+            world.faults = request -> WriteFault.NONE;
+
+            finished(world.rollBack(TOPICS));
+        });
+    }
+
+    @Test
+    void forceMovesNoIdleGroupThatMayStay() {
+        simulate(world -> {
+            world.create(TOPIC, 1);
+            new Reader(world, GROUP, TOPIC);
+            world.old.groups.active.add(GROUP);
+            world.follow();
+            world.simulated.sleep(30_000);
+
+            assertThat(finished(world.run(FINISH, TWO_WAY, FORCE)).staying()).containsExactly(GROUP);
+        });
+    }
+
+    @Test
+    void aGroupThatHasMovedWithItsTopicCanStayOnTheNewCluster() {
+        simulate(world -> {
+            moved(world);
+            world.next.groups.active.add(TOPIC);
+
+            assertThat(finished(world.rollBack(TOPICS, TWO_WAY)).staying()).containsExactly(TOPIC);
+            assertThat(status(world).groups())
+                    .extracting(MoveStatus.Group::cluster)
+                    .containsExactly(Cluster.TARGET);
+            world.old.groups.commit(TOPIC, TOPIC, 0, 2, -1);
+            assertThat(errors(world.run(STATUS))).containsExactly("GROUP_ON_BOTH");
+        });
+    }
+
+    @Test
+    void aGroupLeavesAForgottenProducerAlsoIfTheCopyToItHasNeverRun() {
+        simulate(world -> {
+            moved(world);
+            finished(world.rollBack(TOPICS, TWO_WAY));
+            SourceLog log = world.next.log(TOPIC, 0);
+            long common = log.end;
+            world.next.produce(log);
+            world.next.groups.commit(GROUP, TOPIC, 0, log.end, -1);
+
+            finished(world.rollBackGroup(GROUP, List.of()));
+            assertThat(offset(world.old, GROUP, TOPIC, 0)).isEqualTo(common);
+        });
+    }
+
+    @Test
+    void aGroupThatBeganOnTheNewClusterNeedsTheCopyBackOnceItHasReturned() {
+        simulate(world -> {
+            moved(world);
+            finished(world.run(FINISH, TWO_WAY));
+            world.next.groups.commit(GROUP, TOPIC, 0, 1, -1);
+            finished(world.rollBackGroup(GROUP, List.of()));
+
+            assertThat(errors(world.run(TOPICS, ABANDON, TWO_WAY, YES))).containsExactly("APPLICATION_SPLIT");
+        });
+    }
+
+    @Test
+    void aCopyBackThatEndsAfterAnUnconfirmedHandoverCanBeContinued() {
+        simulate(world -> {
+            moved(world);
+            useNewCluster(world);
+            MoveWorld.Command rollback = world.start(new Selection(TOPICS, List.of()), MoveWorld.TIMEOUT_MS, ROLL_BACK);
+            world.faults = request -> {
+                // The groups' offsets follow the handover.
+                if (request instanceof OffsetCommitRequestData && rollback.events.contains(Event.HANDING_OVER)) {
+                    world.simulated.scheduler().after(0, rollback.process::kill);
+                }
+                return WriteFault.NONE;
+            };
+            assertThat(rollback.await()).isEmpty();
+            world.faults = request -> WriteFault.NONE;
+
+            assertThat(world.run(TOPICS, ABANDON, TWO_WAY, YES).state()).isEqualTo(Outcome.State.ABANDONED);
+            status(world);
+            useNewCluster(world);
+            finished(world.moveGroup(TOPIC, List.of()));
+            finished(world.rollBack(TOPICS));
+        });
+    }
+
+    @Test
+    void aRollbackDoesNotTakeAnEarlierCopyBackForASlowProducer() {
+        simulate(world -> {
+            moved(world);
+            world.follow();
+            finished(world.run(FINISH, TWO_WAY));
+            for (int count = 0; count < 4; count++) {
+                world.simulated.sleep(30_000);
+                world.next.produce(world.next.log(TOPIC, 0));
+            }
+            world.simulated.sleep(2_000);
+            assertThat(world.run(TOPICS, ABANDON, TWO_WAY, YES).state()).isEqualTo(Outcome.State.ABANDONED);
+
+            finished(world.rollBack(TOPICS));
+        });
+    }
+
+    @Test
+    void aCopyBackWhoseEndHasDiedCanBeContinued() {
+        simulate(world -> {
+            moved(world);
+            world.follow();
+            finished(world.run(FINISH, TWO_WAY));
+            useNewCluster(world);
+            world.simulated.sleep(15_000);
+            world.faults = request -> {
+                // The move reads the end offsets once its push has ended.
+                if (request instanceof ListOffsetsRequestData
+                        && !world.oldApis.configs(TOPIC).get("retention.ms").equals("-1")) {
+                    world.simulated.scheduler().after(0, world.command.process::kill);
+                }
+                return WriteFault.NONE;
+            };
+            assertThat(world.start(new Selection(TOPICS, List.of()), MoveWorld.TIMEOUT_MS, ABANDON, TWO_WAY, YES)
+                            .await())
+                    .isEmpty();
+            world.faults = request -> WriteFault.NONE;
+
+            assertThat(world.run(TOPICS, ABANDON, TWO_WAY, YES).state()).isEqualTo(Outcome.State.ABANDONED);
+            status(world);
+            finished(world.rollBack(TOPICS));
         });
     }
 
