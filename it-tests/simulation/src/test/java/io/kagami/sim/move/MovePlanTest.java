@@ -15,6 +15,7 @@ import io.kagami.protocol.move.Outcome.State;
 import io.kagami.protocol.move.Selection;
 import io.kagami.sim.Seeds;
 import io.kagami.sim.source.Source;
+import io.kagami.sim.source.Transactions;
 import io.kagami.sim.world.World;
 import java.util.List;
 import java.util.Set;
@@ -111,7 +112,7 @@ class MovePlanTest {
             world.create(TOPIC, 1);
 
             assertThat(errors(world.run())).containsExactly("ACLS_MISSING");
-            assertThat(world.next.topics).containsOnlyKeys("first");
+            assertThat(world.next.topics).containsOnlyKeys("first", Transactions.OFFSETS, Transactions.STATES);
             assertThat(world.run(NO_ACLS).topics()).containsExactly("first", TOPIC);
         });
     }

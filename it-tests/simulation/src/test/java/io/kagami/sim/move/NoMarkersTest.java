@@ -22,6 +22,7 @@ import io.kagami.protocol.status.Notice;
 import io.kagami.sim.source.Cleaner;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.source.TransactionalId;
+import io.kagami.sim.source.Transactions;
 import io.kagami.sim.source.WriteFault;
 import java.util.ArrayList;
 import java.util.List;
@@ -85,7 +86,7 @@ class NoMarkersTest {
     private static void assertRefused(MoveWorld world, Outcome outcome, Notice cause) {
         assertThat(outcome.state()).isEqualTo(State.REFUSED);
         assertThat(outcome.errors()).containsExactly(finding(OTHER, cause));
-        assertThat(world.next.topics).isEmpty();
+        assertThat(world.next.topics).containsOnlyKeys(Transactions.OFFSETS, Transactions.STATES);
     }
 
     private static void assertStopped(MoveWorld world, Outcome outcome, String topic, MarkerNeed need, long offset) {
@@ -182,7 +183,7 @@ class NoMarkersTest {
             world.next.versionsMax.put(ApiKeys.METADATA, 9);
 
             assertThat(errors(world.run(ALL, YES))).containsExactly("PUSH_UNSUPPORTED");
-            assertThat(world.next.topics).isEmpty();
+            assertThat(world.next.topics).containsOnlyKeys(Transactions.OFFSETS, Transactions.STATES);
         });
     }
 
