@@ -67,9 +67,11 @@ final class Admission {
                 move.request().has(Option.NO_ACLS),
                 !stored.topics().keySet().containsAll(present));
         Plan plan = move.planner(acceptsMarkers).plan(metadata, stored.fetchStarts(), groups, present, aclMode, false);
-        // The warnings about the whole move were printed with its plan.
+        // The warnings about the whole move were printed with its plan. A continued topic is meant to have readers.
         move.warn(plan.warnings().stream()
                 .filter(warning -> warning.topic() != null)
+                .filter(warning -> !warning.is(StatusCode.PUSH_ACTIVE_CONSUMERS)
+                        || !stored.resumed().containsKey(warning.topic()))
                 .toList());
         refuse(present, plan.refusals());
         List<String> added = plan.admitted().stream()

@@ -108,6 +108,17 @@ class RollbackTest {
     }
 
     @Test
+    void aGroupThatStaysIsNotToldToStop() {
+        simulate(world -> {
+            twoWay(world);
+            useNewCluster(world);
+            awaitReader(world, world.old, world.next);
+
+            assertThat(world.follower.warnings).extracting(Finding::code).doesNotContain("PUSH_ACTIVE_CONSUMERS");
+        });
+    }
+
+    @Test
     void aRollbackWaitsForTheApplicationsOnTheNewCluster() {
         simulate(world -> {
             moved(world);
