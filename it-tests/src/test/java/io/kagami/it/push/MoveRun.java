@@ -77,7 +77,7 @@ public record MoveRun(Path dir, Path distribution) {
         return command;
     }
 
-    Report run(String... options) {
+    public Report run(String... options) {
         List<String> command = command(options);
         Cli.Result result = Cli.run(
                 command.get(0), command.subList(1, command.size()), Map.of("KAGAMI_CDS", "off"), PATIENCE.toSeconds());

@@ -88,8 +88,9 @@ final class MovingApplications implements AutoCloseable {
             Fill.get(admin.createPartitions(Map.of(topic, NewPartitions.increaseTo(partitions)))
                     .all());
         }
-        Eventually.succeeds(Pushes.PATIENCE, () -> assertThat(Eventually.ends(kafka, List.of(topic)))
-                .hasSize(partitions));
+        Eventually.succeeds(
+                Pushes.PATIENCE,
+                () -> assertThat(Eventually.ends(kafka, List.of(topic))).hasSize(partitions));
         topics.put(topic, partitions);
     }
 
@@ -144,9 +145,10 @@ final class MovingApplications implements AutoCloseable {
         Map<String, Long> ends = Eventually.ends(source, topics());
         return () -> {
             Map<String, Long> copied = Eventually.ends(target, topics());
-            assertThat(ends).allSatisfy((partition, end) -> assertThat(copied.getOrDefault(partition, -1L))
-                    .as(partition)
-                    .isGreaterThan(end));
+            assertThat(ends)
+                    .allSatisfy((partition, end) -> assertThat(copied.getOrDefault(partition, -1L))
+                            .as(partition)
+                            .isGreaterThan(end));
         };
     }
 
@@ -172,11 +174,7 @@ final class MovingApplications implements AutoCloseable {
         VisibleRecord.assertSame(sorted(readByGroup), expected);
         VisibleRecord.assertSame(sorted(readByFile), expected);
         assertThat(StreamsApp.totals(bootstrap))
-                .containsExactlyInAnyOrderElementsOf(IntStream.rangeClosed(1, SALES_PER_STEP)
-                        .boxed()
-                        .flatMap(amount -> IntStream.rangeClosed(1, steps)
-                                .mapToObj(step -> "shop-" + amount % 5 + " " + amount * step))
-                        .toList());
+                .containsExactlyInAnyOrderElementsOf(StreamsApp.totalsAfter(steps, SALES_PER_STEP));
     }
 
     private static List<VisibleRecord> sorted(Queue<VisibleRecord> records) {

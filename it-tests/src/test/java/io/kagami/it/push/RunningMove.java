@@ -43,7 +43,7 @@ public final class RunningMove implements AutoCloseable {
         Runtime.getRuntime().addShutdownHook(new Thread(process::destroyForcibly, "end-move"));
     }
 
-    long pid() {
+    public long pid() {
         return process.pid();
     }
 

@@ -5,7 +5,6 @@ import static io.kagami.it.push.MovingApplications.TRANSACTIONAL;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.it.support.Announce;
-import io.kagami.it.support.Checkout;
 import io.kagami.it.support.Eventually;
 import io.kagami.it.support.Fill;
 import io.kagami.it.support.FullTier;
@@ -13,15 +12,12 @@ import io.kagami.it.support.Reading;
 import io.kagami.it.support.Sources;
 import io.kagami.it.support.TestDirs;
 import io.kagami.it.support.security.SecuredKafka;
-import io.kagami.it.support.security.TestAcls;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
@@ -33,7 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @FullTier
 class SecuredMoveIT {
     private static final String LISTENER = "SECURE";
-    private static final String USER = "mover";
+    private static final List<String> ALL_TOPICS = List.of("*");
     private static final String LATE = "shop-late";
 
     private Path dir;
@@ -43,10 +39,11 @@ class SecuredMoveIT {
     @Timeout(value = 25, unit = TimeUnit.MINUTES)
     void applicationsRestartOnceWithExactResults(String version) throws Exception {
         dir = TestDirs.fresh("secured-move-" + version);
-        assertThat(rights("Source"))
+        assertThat(GuideRights.of(GuideRights.MOVE, "Source", ALL_TOPICS))
                 .as("rights with which the source's authorizer refuses every write and commit")
                 .isSubsetOf(
                         "READ TOPIC *",
+                        "READ TOPIC __consumer_offsets",
                         "DESCRIBE_CONFIGS TOPIC *",
                         "DESCRIBE GROUP *",
                         "DESCRIBE CLUSTER kafka-cluster");
@@ -88,16 +85,7 @@ class SecuredMoveIT {
                 applications.grow(source.plaintext(), PLAIN, 5);
                 run.await(applications.copyAdvances(source.plaintext(), target.plaintext()));
 
-                killed = Fill.get(target.admin()
-                                .describeTopics(List.of(TRANSACTIONAL))
-                                .allTopicNames())
-                        .get(TRANSACTIONAL)
-                        .partitions()
-                        .get(0)
-                        .leader()
-                        .id();
-                Announce.say("Killing broker " + killed + " of the target");
-                target.process().kill(killed);
+                killed = target.killLeader(TRANSACTIONAL);
                 run.await(applications.copyAdvances(source.plaintext(), target.plaintext()));
                 run.kill9();
             }
@@ -161,24 +149,8 @@ class SecuredMoveIT {
 
     /** Returns the client file of a user with only the rights that the guide requires on that side. */
     private String login(SecuredKafka kafka, String side) throws Exception {
-        TestAcls.create(
-                kafka.admin(),
-                rights(side).stream()
-                        .map(right -> "ALLOW " + USER + " " + right)
-                        .toArray(String[]::new));
-        return kafka.scramClient(LISTENER, USER).write(dir).toString();
-    }
-
-    /** The operations that begin a row of the guide's table. Optional ones and those for older targets follow other words. */
-    private static List<String> rights(String side) {
-        Pattern row = Pattern.compile("(?m)^[|] " + side + " [|] (\\w+) [|] (`\\w+`(?:, `\\w+`)*)");
-        return row.matcher(Checkout.read(Checkout.root().resolve("docs/mirror/move.md")))
-                .results()
-                .flatMap(match -> Stream.of(match.group(2).replace("`", "").split(", ", -1))
-                        .map(operation -> operation.replace("Configs", "_Configs") + " " + match.group(1))
-                        .map(right ->
-                                right.toUpperCase(Locale.ROOT) + (right.endsWith("Cluster") ? " kafka-cluster" : " *")))
-                .toList();
+        GuideRights.grant(kafka, GuideRights.MOVE, side, ALL_TOPICS);
+        return kafka.scramClient(LISTENER, GuideRights.USER).write(dir).toString();
     }
 
     private RunningMove move(List<String> arguments) throws IOException {

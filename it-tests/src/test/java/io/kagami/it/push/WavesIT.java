@@ -5,30 +5,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.it.support.Eventually;
 import io.kagami.it.support.Fill;
 import io.kagami.it.support.FullTier;
-import io.kagami.it.support.Ports;
 import io.kagami.it.support.Reading;
-import io.kagami.it.support.Scraped;
 import io.kagami.it.support.SourceKafka;
 import io.kagami.it.support.Sources;
 import io.kagami.it.support.SteadyLoad;
-import io.kagami.it.support.StreamsApp;
 import io.kagami.it.support.security.ClientProperties;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
-import org.apache.kafka.clients.admin.RemoveMembersFromConsumerGroupOptions;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
@@ -59,11 +53,10 @@ class WavesIT {
 
     private final String from = source.bootstrap();
     private final String to = target.bootstrap();
-    private final String listener = "http://127.0.0.1:" + Ports.free();
     private final List<AutoCloseable> started = new ArrayList<>();
     private final Queue<VisibleRecord> billed = new ConcurrentLinkedQueue<>();
     private MoveRun move;
-    private RunningMove follower;
+    private Follower follower;
 
     @BeforeAll
     static void startKafkas() {
@@ -95,7 +88,7 @@ class WavesIT {
         Worker enricher = enricher(from);
         awaitApplications(from);
         begin(ORDERS + "," + ENRICHED);
-        assertThat(groups(status(), "writes").get(ENRICHER)).isEqualTo(List.of(ENRICHED));
+        assertThat(follower.groups("writes").get(ENRICHER)).isEqualTo(List.of(ENRICHED));
 
         billing.close();
         load.awaitProgress();
@@ -107,8 +100,8 @@ class WavesIT {
         awaitMetric("kagami_move_readers{topic=\"" + ORDERS + "\"}", 1);
 
         follower.kill9();
-        assertThat(status().get("followed")).isEqualTo(false);
-        follow();
+        assertThat(follower.status().get("followed")).isEqualTo(false);
+        follower.start();
         awaitApplications(from);
 
         enricher.close();
@@ -119,7 +112,7 @@ class WavesIT {
         MoveRun.assertMoved(from, to, ENRICHED);
         enricher = enricher(to);
         awaitApplications(to);
-        assertThat(groups(status(), "cluster")).isEqualTo(Map.of(BILLING, "TARGET", ENRICHER, "TARGET"));
+        assertThat(follower.groups("cluster")).isEqualTo(Map.of(BILLING, "TARGET", ENRICHER, "TARGET"));
 
         load.stopAndVerify();
         move.run("--finish").finished();
@@ -136,7 +129,7 @@ class WavesIT {
                 .isEqualTo(orders.stream()
                         .map(order -> ByteBuffer.wrap(Fill.bytes(order.position())))
                         .toList());
-        status();
+        follower.status();
     }
 
     @Test
@@ -156,102 +149,14 @@ class WavesIT {
         move.run("--finish").finished();
         Fill.batches(to, JOBS, 1, 1);
         assertThat(work(to, 44)).isEqualTo(offsets(40, 44));
-        status();
+        follower.status();
 
         Fill.one(from, JOBS);
 
         awaitMetric("kagami_move_problems{code=\"SOURCE_CHANGED\"}", 1);
-        Scraped.of(listener + "/metrics").assertDocumented();
+        follower.metrics().assertDocumented();
         assertThat(move.run("--status").is(1, "STATUS").values("errors", "code"))
                 .containsExactly("SOURCE_CHANGED");
-    }
-
-    @Test
-    void aStreamsApplicationMovesBeforeItsInputAndRollsBack() throws IOException {
-        Fill.create(from, "sales", 2, Map.of());
-        Fill.create(from, "totals", 2, Map.of());
-        Map<String, Long> sums = new HashMap<>();
-        KafkaProducer<byte[], byte[]> tills = started(Fill.producer(from, Map.of()));
-        try (StreamsApp app = StreamsApp.start(from, "waves-source")) {
-            StreamsApp.sell(tills, 50, sums);
-            app.awaitTotals(sums);
-            begin("sales,totals.*");
-            StreamsApp.sell(tills, 50, sums);
-            app.awaitTotals(sums);
-        }
-        removeStreamsMembers(from);
-        StreamsApp.sell(tills, 50, sums);
-
-        assertThat(move.run("--finish", "--groups", "totals").failed()).containsExactly("APPLICATION_SPLIT");
-        move.run("--finish", "--groups", "totals", "--topics", "totals.*").finished();
-
-        try (StreamsApp app = StreamsApp.start(to, "waves-target")) {
-            StreamsApp.sell(tills, 50, sums);
-            app.awaitTotals(sums);
-        }
-        assertThat(StreamsApp.totals(to)).hasSize(200).doesNotHaveDuplicates();
-        assertThat(groups(status(), "cluster")).isEqualTo(Map.of("totals", "TARGET"));
-
-        removeStreamsMembers(to);
-        StreamsApp.sell(tills, 50, sums);
-        assertThat(move.run("--roll-back", "--groups", "totals").failed()).containsExactly("APPLICATION_SPLIT");
-        assertThat(move.run("--roll-back", "--topics", "totals.*")
-                        .finished()
-                        .json()
-                        .get("movedGroups"))
-                .isEqualTo(List.of("totals"));
-        MoveRun.assertMoved(to, from, "totals");
-        try (StreamsApp app = StreamsApp.start(from, "waves-returned")) {
-            app.awaitTotals(sums);
-        }
-        assertThat(StreamsApp.totals(from)).hasSize(250).doesNotHaveDuplicates();
-        assertThat(groups(status(), "cluster")).isEqualTo(Map.of("totals", "SOURCE"));
-    }
-
-    /** Kafka Streams does not leave its group. */
-    private static void removeStreamsMembers(String kafka) {
-        try (Admin admin = Fill.admin(kafka)) {
-            Fill.get(admin.removeMembersFromConsumerGroup("totals", new RemoveMembersFromConsumerGroupOptions())
-                    .all());
-        }
-    }
-
-    @Test
-    void aGroupNeverLeavesTheOldClusterWhileItsTopicMovesAndReturns() throws IOException {
-        String topic = "waves-clicks";
-        Fill.create(from, topic, 2, Map.of("retention.ms", "86400000"));
-        Fill.batches(from, topic, 2, 3);
-        KafkaConsumer<byte[], byte[]> consumer =
-                Reading.consumer(from, Map.of("group.id", "waves-legacy", "auto.offset.reset", "earliest"));
-        consumer.subscribe(List.of(topic));
-        started(new Worker(
-                "waves-legacy",
-                () -> {
-                    consumer.poll(POLL).forEach(record -> billed.add(VisibleRecord.of(record)));
-                    consumer.commitSync();
-                },
-                consumer::close));
-        begin(topic);
-
-        assertThat(move.run("--finish", "--two-way").finished().json().get("stayingGroups"))
-                .isEqualTo(List.of("waves-legacy"));
-        SteadyLoad load = started(new SteadyLoad(ClientProperties.of("bootstrap.servers", to), topic, 2, 100));
-        int before = billed.size();
-        follower.await(() -> assertThat(billed).hasSizeGreaterThan(before + 200));
-        follower.kill9();
-        follow();
-        status();
-        load.close();
-
-        move.run("--roll-back", "--topics", topic).finished();
-
-        MoveRun.assertMoved(to, from, topic);
-        assertThat(MoveRun.config(from, topic, "retention.ms")).isEqualTo("86400000");
-        Fill.batches(from, topic, 2, 1);
-        List<VisibleRecord> all = VisibleRecord.read(from, List.of(topic));
-        follower.await(() -> assertThat(billed).hasSize(all.size()));
-        VisibleRecord.assertSame(billed.stream().sorted(VisibleRecord.ORDER).toList(), all);
-        status();
     }
 
     private <T extends AutoCloseable> T started(T part) {
@@ -261,34 +166,12 @@ class WavesIT {
 
     private void begin(String topics) throws IOException {
         move = MoveRun.fresh("waves-" + topics.replaceAll("\\W", ""));
-        follow("--from", from, "--to", to, "--topics", topics, "--yes");
-    }
-
-    private void follow(String... options) throws IOException {
-        List<String> arguments =
-                new ArrayList<>(List.of("--dir", move.dir().toString(), "--follow", "--metrics-listener", listener));
-        arguments.addAll(List.of(options));
-        follower = started(new RunningMove(move.dir().getParent(), List.of(), arguments));
-        follower.await(() -> Scraped.of(listener + "/health/caught-up"));
-    }
-
-    /** Fails if the move has a problem. */
-    private Map<?, ?> status() {
-        return (Map<?, ?>) move.run("--status").is(0, "STATUS").json().get("status");
-    }
-
-    /** One value of each group that has it. */
-    private static Map<Object, Object> groups(Map<?, ?> status, String key) {
-        return ((List<?>) status.get("groups"))
-                .stream()
-                        .map(group -> (Map<?, ?>) group)
-                        .filter(group -> group.containsKey(key))
-                        .collect(Collectors.toMap(group -> group.get("group"), group -> group.get(key)));
+        follower = started(new Follower(move));
+        follower.start("--from", from, "--to", to, "--topics", topics, "--yes");
     }
 
     private void awaitMetric(String series, double value) {
-        follower.await(() ->
-                assertThat(Scraped.of(listener + "/metrics").value(series)).hasValue(value));
+        follower.await(() -> assertThat(follower.metrics().value(series)).hasValue(value));
     }
 
     /** Waits until both have processed what the source has now, and what the enricher's cluster has. */

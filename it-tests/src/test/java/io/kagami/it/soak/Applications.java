@@ -37,18 +37,30 @@ final class Applications implements AutoCloseable {
     void awaitProgress() {
         long nowMs = System.currentTimeMillis();
         Eventually.within(Progress.STALL).pollInterval(Duration.ofSeconds(1)).untilAsserted(() -> {
-            assertThat(running.keySet()).as("the applications that advance").allMatch(role -> running.get(role)
-                    .advancedAfter(nowMs));
-            for (Role role : READERS.stream().filter(running::containsKey).toList()) {
-                assertThat(checker.unreceived(role.id(), role.topic, nowMs).stream()
-                                .limit(10))
-                        .as("the records that %s lacks", role)
-                        .isEmpty();
-            }
-            assertThat(checker.unprocessed(Role.BANK.topic, nowMs).stream().limit(10))
-                    .as("the payments without a statement")
-                    .isEmpty();
+            assertThat(running.keySet())
+                    .as("the applications that advance")
+                    .allMatch(role -> running.get(role).advancedAfter(nowMs));
+            assertProcessed(nowMs);
         });
+    }
+
+    /** Waits until nothing is left to process, after the producers have stopped. */
+    void awaitRest() {
+        Eventually.within(Progress.STALL)
+                .pollInterval(Duration.ofSeconds(1))
+                .untilAsserted(() -> assertProcessed(Long.MAX_VALUE));
+    }
+
+    private void assertProcessed(long beforeMs) {
+        assertThat(checker.unprocessed(Role.BANK.topic, beforeMs).stream().limit(10))
+                .as("the payments without a statement")
+                .isEmpty();
+        for (Role role : READERS.stream().filter(running::containsKey).toList()) {
+            assertThat(checker.unreceived(role.id(), role.topic, beforeMs).stream()
+                            .limit(10))
+                    .as("the records that %s lacks", role)
+                    .isEmpty();
+        }
     }
 
     /** Ends them without waiting for their cluster. */

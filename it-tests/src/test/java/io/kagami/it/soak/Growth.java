@@ -74,7 +74,7 @@ final class Growth {
                 .collect(Collectors.groupingBy(sample -> name(sample.node(), sample.measure())));
     }
 
-    private static String name(int node, Measure measure) {
+    static String name(int node, Measure measure) {
         return "node" + node + "." + measure;
     }
 

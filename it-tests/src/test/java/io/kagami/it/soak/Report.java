@@ -6,10 +6,12 @@ import io.kagami.it.support.Checkout;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Formatter;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 
 /** Writes the files of a run. */
 final class Report {
@@ -19,7 +21,14 @@ final class Report {
     private static final int MARGIN = 60;
     private static final int TICKS = 4;
 
+    /** Null for the directory of all tests. */
+    private static volatile Path dir;
+
     private Report() {}
+
+    static void writeTo(Path directory) {
+        dir = directory;
+    }
 
     static void say(String text) {
         String line = "%tT.%<tL %s%n".formatted(System.currentTimeMillis(), text);
@@ -30,7 +39,10 @@ final class Report {
     static void append(String file, String text) {
         try {
             Files.writeString(
-                    Checkout.scratch().resolve(file), text, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+                    Objects.requireNonNullElseGet(dir, Checkout::scratch).resolve(file),
+                    text,
+                    StandardOpenOption.CREATE,
+                    StandardOpenOption.APPEND);
         } catch (IOException e) {
             throw new UncheckedIOException("Cannot write " + file, e);
         }
@@ -39,18 +51,20 @@ final class Report {
     /** Returns an SVG image with one plot for each measure. Large dots are the samples after an episode. */
     static String plots(List<Sample> samples) {
         long seconds = samples.stream().mapToLong(Sample::second).reduce(1, Math::max);
+        List<Measure> measures =
+                samples.stream().map(Sample::measure).distinct().sorted().toList();
         Formatter svg = new Formatter(Locale.ROOT);
         svg.format(
                 "<svg xmlns='http://www.w3.org/2000/svg' width='%d' height='%d' font-family='sans-serif' font-size='12'>%n",
-                WIDTH + 2 * MARGIN, Measure.values().length * (HEIGHT + MARGIN) + MARGIN);
+                WIDTH + 2 * MARGIN, measures.size() * (HEIGHT + MARGIN) + MARGIN);
         svg.format("<rect width='100%%' height='100%%' fill='white'/>%n");
-        for (int node = 1; node <= COLOURS.size(); node++) {
+        for (int node = 1; node <= samples.stream().mapToInt(Sample::node).max().orElse(0); node++) {
             svg.format(
                     "<text x='%d' y='20' fill='%s'>node %d%s</text>%n",
                     200 * node, COLOURS.get(node - 1), node, node == Faults.SURVIVOR ? ", never killed" : "");
         }
         int bottom = 0;
-        for (Measure measure : Measure.values()) {
+        for (Measure measure : measures) {
             bottom += HEIGHT + MARGIN;
             svg.format(
                     "<g transform='translate(%d %d)'><text y='%d'>%s</text>%n", MARGIN, bottom, -HEIGHT - 10, measure);

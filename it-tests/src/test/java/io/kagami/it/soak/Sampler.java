@@ -8,6 +8,8 @@ import io.kagami.it.support.Scraped;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.DoubleSummaryStatistics;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -17,8 +19,11 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.apache.kafka.common.TopicPartition;
 
 /** Measures the nodes every five seconds and after each episode, and appends the values to {@code samples.csv}. */
 final class Sampler implements AutoCloseable {
@@ -29,28 +34,46 @@ final class Sampler implements AutoCloseable {
         OPEN_FILES,
         THREADS,
         /** The bucket's pools vary by dozens of threads, which could hide a leak elsewhere. */
-        THREADS_OUTSIDE_BUCKET_POOLS
+        THREADS_OUTSIDE_BUCKET_POOLS,
+        /** It grows until its records are dropped, so it has a limit instead of a level. */
+        LARGEST_BUFFERED_LOG_MIB,
+        /** The rest of a move's directory. */
+        OTHER_FILES_MIB
     }
 
     /** @param moment the episode that has just ended, or empty for a periodic sample */
     record Sample(long second, int node, String moment, Measure measure, double value) {}
 
+    /** A process of Kagami, which may restart. */
+    record Node(LongSupplier pid, Supplier<Scraped> metrics) {}
+
+    private static final Pattern LAG = Pattern.compile("kagami_(mirror_topic|mirror_push|move)_lag[{]");
     private static final Pattern LIVE_BYTES = Pattern.compile("(?m)^Total\\s+\\d+\\s+(\\d+)");
 
     private static final Set<String> BUCKET_POOLS = Set.of("bucket-io", "bucket-read", "upload");
 
-    private final KagamiCluster nodes;
+    private final Map<Integer, Node> nodes;
     private final long startNanos = System.nanoTime();
     private final List<Sample> samples;
     private final ScheduledExecutorService timer = Executors.newScheduledThreadPool(3);
     private final List<Future<?>> tasks = new ArrayList<>();
 
+    Sampler(KagamiCluster cluster, List<Sample> samples, Findings findings) {
+        this(
+                cluster.ids().stream()
+                        .collect(Collectors.toMap(
+                                id -> id,
+                                id -> new Node(() -> cluster.node(id).pid(), () -> Scraped.of(cluster.node(id))))),
+                samples,
+                findings);
+    }
+
     /** @param samples receives the samples from several threads */
-    Sampler(KagamiCluster nodes, List<Sample> samples, Findings findings) {
+    Sampler(Map<Integer, Node> nodes, List<Sample> samples, Findings findings) {
         this.nodes = nodes;
         this.samples = samples;
         Report.append("samples.csv", "second,node,moment,measure,value\n");
-        for (int id : nodes.ids()) {
+        for (int id : nodes.keySet()) {
             tasks.add(timer.scheduleWithFixedDelay(
                     () -> {
                         try {
@@ -74,7 +97,7 @@ final class Sampler implements AutoCloseable {
     void sampleAfter(String episode) {
         tasks.stream().filter(Future::isDone).forEach(Fill::get);
         String jcmd = Path.of(System.getProperty("java.home"), "bin/jcmd").toString();
-        for (int id : nodes.ids()) {
+        for (int id : nodes.keySet()) {
             sampleProcess(id, episode);
             Map<String, Long> threads = threadsByName(id);
             Report.append("threads-" + id + ".log", "After " + episode + " at " + seconds() + " s: " + threads + "\n");
@@ -84,7 +107,7 @@ final class Sampler implements AutoCloseable {
                     episode,
                     Measure.THREADS_OUTSIDE_BUCKET_POOLS,
                     threads.values().stream().mapToInt(Long::intValue).sum());
-            String histogram = Cli.run(jcmd, List.of("" + nodes.node(id).pid(), "GC.class_histogram"))
+            String histogram = Cli.run(jcmd, List.of("" + nodes.get(id).pid().getAsLong(), "GC.class_histogram"))
                     .ok()
                     .out();
 
@@ -105,10 +128,31 @@ final class Sampler implements AutoCloseable {
         }
     }
 
+    /** Counts the blocks in use, because index files are sparse. The listing shows what has grown. */
+    void sampleDisk(int id, String moment, Path dir, Collection<TopicPartition> buffered) {
+        // It reports a file that is deleted meanwhile as an error, and still prints the sums.
+        String listing = Cli.run("du", List.of("-k", dir.toString())).out();
+        Report.append("disk-" + id + ".log", "After " + moment + " at " + seconds() + " s\n" + listing);
+        Map<Path, Double> mebibytes = listing.lines()
+                .map(line -> line.split("\t", 2))
+                .collect(Collectors.toMap(words -> Path.of(words[1]), words -> Long.parseLong(words[0]) / 1024.0));
+        DoubleSummaryStatistics logs = mebibytes.keySet().stream()
+                .filter(path -> buffered.stream().anyMatch(partition -> path.endsWith(partition.toString())))
+                .mapToDouble(mebibytes::get)
+                .summaryStatistics();
+        add(id, "", Measure.LARGEST_BUFFERED_LOG_MIB, logs.getMax());
+        add(id, moment, Measure.OTHER_FILES_MIB, mebibytes.get(dir) - logs.getSum());
+    }
+
     private Map<String, Long> threadsByName(int id) {
         return Cli.run(
                         "ps",
-                        List.of("-L", "-o", "comm=", "-p", "" + nodes.node(id).pid()))
+                        List.of(
+                                "-L",
+                                "-o",
+                                "comm=",
+                                "-p",
+                                "" + nodes.get(id).pid().getAsLong()))
                 .ok()
                 .out()
                 .lines()
@@ -117,11 +161,12 @@ final class Sampler implements AutoCloseable {
     }
 
     private void sampleLag(int id) {
-        Scraped.of(nodes.node(id))
+        nodes.get(id)
+                .metrics()
+                .get()
                 .text()
                 .lines()
-                .filter(line ->
-                        line.startsWith("kagami_mirror_topic_lag{") || line.startsWith("kagami_mirror_push_lag{"))
+                .filter(line -> LAG.matcher(line).lookingAt())
                 .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
                 .filter(Double::isFinite)
                 .reduce(Double::sum)
@@ -129,7 +174,7 @@ final class Sampler implements AutoCloseable {
     }
 
     private void sampleProcess(int id, String moment) {
-        long pid = nodes.node(id).pid();
+        long pid = nodes.get(id).pid().getAsLong();
         add(id, moment, Measure.RSS_MIB, ProcessUse.residentMiB(pid));
         add(id, moment, Measure.OPEN_FILES, ProcessUse.openFiles(pid));
         add(id, moment, Measure.THREADS, ProcessUse.threads(pid));

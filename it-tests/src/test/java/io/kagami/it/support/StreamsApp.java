@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -38,6 +39,11 @@ public final class StreamsApp implements AutoCloseable {
         return new StreamsApp(
                 process(ClientProperties.of("bootstrap.servers", bootstrap).with("group.protocol", protocol), name),
                 bootstrap);
+    }
+
+    /** @param bootstrap a listener of the client's cluster that needs no login */
+    public static StreamsApp start(ClientProperties client, String bootstrap, String name) {
+        return new StreamsApp(process(client, name), bootstrap);
     }
 
     /** Starts only the process, with configs that override its own. */
@@ -93,6 +99,15 @@ public final class StreamsApp implements AutoCloseable {
             }
         }
         return totals;
+    }
+
+    /** What {@link #totals} must be after so many calls of {@link #sell}, each with up to five sales. */
+    public static List<String> totalsAfter(int calls, int sales) {
+        return IntStream.rangeClosed(1, sales)
+                .boxed()
+                .flatMap(amount ->
+                        IntStream.rangeClosed(1, calls).mapToObj(call -> "shop-" + amount % 5 + " " + amount * call))
+                .toList();
     }
 
     /** Lets it finish what it has begun. */

@@ -14,8 +14,9 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
-/** What happens to a topic in its first weeks on three brokers. Afterwards, each broker leads a part of the partitions. */
+/** What happens to a topic in its first weeks on three brokers. Afterwards, each broker leads a part of the partitions. A single broker only restarts. */
 final class Aging {
     private static final int REBUILT = 3;
 
@@ -32,12 +33,16 @@ final class Aging {
 
     void run() throws IOException {
         Canaries.awaitCleaning(site);
-        site.stop(REBUILT);
-        site.wipe(REBUILT);
-        site.start(REBUILT);
-        awaitRebuild();
-        for (int node = 1; node < REBUILT; node++) {
-            restart(node);
+        if (site.brokers() < REBUILT) {
+            restart(1);
+        } else {
+            site.stop(REBUILT);
+            site.wipe(REBUILT);
+            site.start(REBUILT);
+            awaitRebuild();
+            for (int node = 1; node < REBUILT; node++) {
+                restart(node);
+            }
         }
         electPreferredLeaders();
         Canaries.awaitCleaning(site);
@@ -57,6 +62,7 @@ final class Aging {
         site.start(node);
         Eventually.within(Site.PATIENCE)
                 .pollInterval(Duration.ofMillis(500))
+                .ignoreException(UnknownTopicOrPartitionException.class)
                 .alias("the return of broker " + node)
                 .until(() -> partitions(partition -> !isInSync(partition, node)).isEmpty());
     }

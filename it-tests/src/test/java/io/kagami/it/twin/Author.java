@@ -1,5 +1,6 @@
 package io.kagami.it.twin;
 
+import io.kagami.it.support.Eventually;
 import io.kagami.it.support.Fill;
 import io.kagami.it.twin.Recipe.SizeLimit;
 import io.kagami.it.twin.Recipe.Start;
@@ -15,8 +16,10 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.TopicPartition;
 
 /**
@@ -42,6 +45,7 @@ final class Author {
     /** Continues the topics that the site has already. */
     void write() {
         create();
+        grow();
         configure(recipes, this::whileWriting);
         fill();
         settle();
@@ -56,6 +60,21 @@ final class Author {
                         .map(recipe -> new NewTopic(recipe.name(), recipe.partitions(), (short) site.brokers())
                                 .configs(whileWriting(recipe)))
                         .toList());
+    }
+
+    private void grow() {
+        Map<String, TopicDescription> described = site.describe(Recipe.names(recipes));
+        List<Recipe> grown = recipes.stream()
+                .filter(recipe -> described.get(recipe.name()).partitions().size() < recipe.partitions())
+                .toList();
+        if (!grown.isEmpty()) {
+            Fill.get(site.admin()
+                    .createPartitions(grown.stream()
+                            .collect(Collectors.toMap(
+                                    Recipe::name, recipe -> NewPartitions.increaseTo(recipe.partitions()))))
+                    .all());
+            Eventually.succeeds(Site.PATIENCE, () -> site.ends(Recipe.partitionsOf(grown)));
+        }
     }
 
     private void fill() {

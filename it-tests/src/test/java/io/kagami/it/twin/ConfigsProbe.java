@@ -43,12 +43,23 @@ final class ConfigsProbe implements Probe {
                 String wanted = key.equals("segment.bytes") && recipe.needsLargerSegments(twin.site())
                         ? Integer.toString(Site.SEGMENT_BYTES_MIN)
                         : value(original, key);
+                if (TWO_LIMITS.contains(key) && actual.get(key) == null) {
+                    wanted = widerLimit(original);
+                }
                 if (!Objects.equals(wanted, value(actual, key))) {
                     verdict.differs(
                             Kind.CONFIG, recipe.name(), key + "=" + value(actual, key) + " instead of " + wanted);
                 }
             }
         }
+    }
+
+    /** A release with one limit must reject no record that the original accepts. */
+    private static String widerLimit(Config config) {
+        return Long.toString(TWO_LIMITS.stream()
+                .mapToLong(key -> Long.parseLong(value(config, key)))
+                .max()
+                .orElseThrow());
     }
 
     /** Kafka 3.6 split the limit on timestamps in two. The old one applies where a new one is unknown or unlimited. */

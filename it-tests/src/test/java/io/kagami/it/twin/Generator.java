@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * Draws the recipe of one topic.
@@ -55,13 +56,7 @@ final class Generator {
             configs.put("cleanup.policy", policy);
         }
         Clock clock = chance(25) ? Clock.DAILY : pick(Clock.values());
-        Transactions transactions = clock == Clock.NONE || clock == Clock.SOME || chance(65)
-                ? Transactions.NONE
-                : pick(
-                        Transactions.COMMITTED,
-                        Transactions.SOME_ABORTED,
-                        Transactions.SOME_ABORTED,
-                        Transactions.LARGE_ABORT);
+        Transactions transactions = drawTransactions(clock);
         int batches = chance(4) ? 0 : random.nextInt(4, 60);
 
         boolean oneSegment = drawSegments(transactions);
@@ -93,6 +88,72 @@ final class Generator {
                 sizeLimit,
                 traits,
                 configs);
+    }
+
+    /**
+     * What applications and operators do to a topic after its move: they write, delete records, add partitions and groups, and change its configs.
+     *
+     * @param abilities those of the cluster that has it now
+     */
+    static Recipe sequel(Recipe first, Set<Ability> abilities) {
+        return new Generator(first.seed(), abilities).drawSequel(first);
+    }
+
+    private Recipe drawSequel(Recipe first) {
+        traits.add(Trait.SEQUEL);
+        Stream.of(Trait.CONSUMER_GROUP, Trait.SHARE_GROUP, Trait.DENY, Trait.DENY_PREPARED)
+                .filter(first::has)
+                .forEach(traits::add);
+        maybe(30, Trait.CONSUMER_GROUP);
+        boolean compacted = first.isCompacted();
+        if (compacted) {
+            configs.put("cleanup.policy", first.configs().get("cleanup.policy"));
+        }
+        Clock clock = first.clock().step().isZero() ? first.clock() : Clock.NOW;
+        Transactions transactions = drawTransactions(clock);
+        boolean oneSegment = drawSegments(transactions);
+        Gaps gaps = compacted ? drawCompaction(oneSegment) : Gaps.NONE;
+        // A marker of the first recipe has the present time, and would keep its segment.
+        if (!compacted
+                && clock != first.clock()
+                && first.transactions() == Transactions.NONE
+                && maybe(40, Trait.EXPIRES_PAST)) {
+            traits.remove(Trait.LATE_ROLL_TIME);
+            configs.putAll(
+                    Map.of("retention.ms", millis(Duration.ofHours(2)), "segment.ms", millis(Duration.ofHours(1))));
+        } else {
+            drawRetention(first.clock(), first.batches(), false);
+        }
+        drawAdmission(clock);
+        // A rollback brings another value of these, but does not remove the old topic's override.
+        Stream.of("compression.type", "min.cleanable.dirty.ratio")
+                .filter(first.configs()::containsKey)
+                .forEach(key -> configs.putIfAbsent(key, first.configs().get(key)));
+        return new Recipe(
+                first.number(),
+                random.nextLong(),
+                first.name(),
+                first.partitions() + pick(0, 0, 0, 1),
+                chance(10) ? 0 : random.nextInt(4, 60),
+                pick(1, 1, 5, 40),
+                pick(Fill.CODECS),
+                clock,
+                transactions,
+                gaps,
+                compacted || first.clock() == Clock.SHUFFLED || chance(65) ? Start.ZERO : pick(Start.INSIDE, Start.FAR),
+                compacted || chance(75) ? SizeLimit.NONE : pick(SizeLimit.ROOMY, SizeLimit.TIGHT),
+                traits,
+                configs);
+    }
+
+    private Transactions drawTransactions(Clock clock) {
+        return clock == Clock.NONE || clock == Clock.SOME || chance(65)
+                ? Transactions.NONE
+                : pick(
+                        Transactions.COMMITTED,
+                        Transactions.SOME_ABORTED,
+                        Transactions.SOME_ABORTED,
+                        Transactions.LARGE_ABORT);
     }
 
     /** Returns whether each partition fits into one segment. */

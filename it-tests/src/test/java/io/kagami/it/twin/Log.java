@@ -12,6 +12,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
@@ -108,6 +110,20 @@ record Log(long start, long end, NavigableMap<Long, Entry> records, List<Long> m
             next = batches.get(batches.size() - 1).nextOffset();
         }
         return batches;
+    }
+
+    /** The same log with the markers of an earlier one, and with a marker at each later offset that has no record. */
+    Log continuing(Log earlier) {
+        Stream<Long> unused = LongStream.range(Math.max(start, earlier.end), end)
+                .boxed()
+                .filter(offset -> !records.containsKey(offset));
+        List<Long> all = Stream.of(earlier.markers.stream(), markers.stream(), unused)
+                .flatMap(offsets -> offsets)
+                .filter(offset -> offset >= start)
+                .distinct()
+                .sorted()
+                .toList();
+        return new Log(start, end, records, all, bytes);
     }
 
     /** The offsets that have no record for a consumer. */

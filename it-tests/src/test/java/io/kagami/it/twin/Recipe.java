@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.TopicPartition;
 
@@ -104,11 +105,34 @@ record Recipe(
         /** The destination has that ACL in advance. */
         DENY_PREPARED,
         /** The destination has an empty topic of this name, with another retention. */
-        PREPARED
+        PREPARED,
+        /** It continues the topic of an earlier recipe. Only its {@link #UPDATES} replace the records of that one. */
+        SEQUEL,
+        /** Its retention deletes all records of that earlier recipe. */
+        EXPIRES_PAST
     }
 
     boolean has(Trait trait) {
         return traits.contains(trait);
+    }
+
+    Recipe without(Trait trait) {
+        Set<Trait> others = traits.stream().filter(each -> each != trait).collect(Collectors.toSet());
+        return new Recipe(
+                number,
+                seed,
+                name,
+                partitions,
+                batches,
+                batchRecords,
+                codec,
+                clock,
+                transactions,
+                gaps,
+                start,
+                sizeLimit,
+                others,
+                configs);
     }
 
     boolean isCompacted() {

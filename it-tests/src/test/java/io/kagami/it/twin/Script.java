@@ -52,6 +52,7 @@ final class Script {
     private final Recipe recipe;
     private final TopicPartition partition;
     private final Random random;
+    private final String keyPrefix;
     private long baseMs = System.currentTimeMillis();
     private int step;
     private int uniqueKeys;
@@ -60,6 +61,7 @@ final class Script {
         this.recipe = recipe;
         this.partition = partition;
         this.random = new Random(recipe.seed() + partition.partition());
+        this.keyPrefix = recipe.has(Trait.SEQUEL) ? "new-" : "";
     }
 
     /** No record is as old as this many steps of its clock. */
@@ -76,8 +78,9 @@ final class Script {
         while (step < recipe.batches()) {
             List<List<SimpleRecord>> batches = new ArrayList<>();
             for (int left = 1 + random.nextInt(15); left > 0 && step < recipe.batches(); left--, step++) {
-                batches.add(
-                        batch(1 + random.nextInt(recipe.batchRecords()), i -> ordinary(recipe.gaps() != Gaps.NONE)));
+                batches.add(batch(
+                        1 + random.nextInt(recipe.batchRecords()),
+                        i -> ordinary(recipe.gaps() != Gaps.NONE, keyPrefix)));
             }
             writes.add(new Write(partition, batches, ending()));
         }
@@ -97,13 +100,13 @@ final class Script {
     List<Write> roll() {
         baseMs += 10;
         boolean updates = recipe.has(Trait.UPDATES);
-        return List.of(new Write(partition, List.of(batch(1, i -> ordinary(updates))), Ending.PLAIN));
+        return List.of(new Write(partition, List.of(batch(1, i -> ordinary(updates, keyPrefix))), Ending.PLAIN));
     }
 
     List<Write> rest() {
         List<List<SimpleRecord>> batches = new ArrayList<>();
         if (recipe.has(Trait.UPDATES)) {
-            IntStream.range(0, UPDATE_BATCHES).forEach(n -> batches.add(batch(2, i -> ordinary(true))));
+            IntStream.range(0, UPDATE_BATCHES).forEach(n -> batches.add(batch(2, i -> ordinary(true, ""))));
         }
         if (recipe.has(Trait.BULK) && partition.partition() == 0) {
             int batchBytes = Integer.parseInt(recipe.configs().get("segment.bytes")) / 11;
@@ -120,8 +123,8 @@ final class Script {
         };
     }
 
-    private Content ordinary(boolean repeatsKeys) {
-        String key = repeatsKeys && random.nextInt(4) > 0 ? "key-" + random.nextInt(KEYS) : uniqueKey();
+    private Content ordinary(boolean repeatsKeys, String prefix) {
+        String key = repeatsKeys && random.nextInt(4) > 0 ? prefix + "key-" + random.nextInt(KEYS) : uniqueKey();
         return Content.of(
                 !recipe.isCompacted() && random.nextInt(5) == 0 ? null : key,
                 random.nextInt(10) == 0 ? null : Fill.text(random, random.nextInt(120)));
@@ -134,12 +137,12 @@ final class Script {
     }
 
     private String uniqueKey() {
-        return "unique-" + uniqueKeys++;
+        return keyPrefix + "unique-" + uniqueKeys++;
     }
 
     private List<List<SimpleRecord>> tiny(int records) {
         return IntStream.range(0, records / TINY_BATCH_RECORDS)
-                .mapToObj(n -> batch(TINY_BATCH_RECORDS, i -> Content.of("hot", new byte[1])))
+                .mapToObj(n -> batch(TINY_BATCH_RECORDS, i -> Content.of(keyPrefix + "hot", new byte[1])))
                 .toList();
     }
 

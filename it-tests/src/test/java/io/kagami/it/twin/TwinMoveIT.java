@@ -1,17 +1,9 @@
 package io.kagami.it.twin;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
-import io.kagami.it.push.MoveRun;
 import io.kagami.it.support.Fill;
 import io.kagami.it.support.FullTier;
-import io.kagami.it.twin.Twins.Problem;
 import java.io.IOException;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Deque;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -89,50 +81,10 @@ class TwinMoveIT {
         }
     }
 
-    /** The two commands of the guide's script. */
     private static void move(String name, Site source, Site target) throws IOException {
-        Set<Ability> abilities = EnumSet.copyOf(source.abilities());
-        if (!target.abilities().contains(Ability.SHARE_GROUPS)) {
-            abilities.remove(Ability.SHARE_GROUPS);
-        }
-        Twins twins = new Twins("move-" + name, abilities, target);
-        List<String> all = twins.names();
+        Twins twins = new Twins("move-" + name, Moves.abilities(source, target), target);
         twins.generate(source, 0);
-        Users.addToDestination(target, twins.recipes());
-        MoveRun move = MoveRun.fresh("twin-" + name);
-        Deque<MoveRun.Report> copies = new ArrayDeque<>();
-        Deque<MoveRun.Report> finishes = new ArrayDeque<>();
-
-        twins.admit(topics -> {
-            List<String> options = new ArrayList<>(List.of(Twins.TIMEOUT));
-            all.stream().filter(topic -> !topics.contains(topic)).forEach(topic -> options.add("--exclude=" + topic));
-            MoveRun.Report report =
-                    move.begin(source.bootstrap(), target.bootstrap(), "all", options.toArray(String[]::new));
-            if (report.json().get("state").equals("REFUSED")) {
-                return problems(report);
-            }
-            copies.add(report);
-            return List.of();
-        });
-        copies.forEach(report -> twins.fail(problems(report)));
-        twins.complete(topics -> {
-            finishes.add(move.begin(
-                    source.bootstrap(), target.bootstrap(), String.join(",", topics), "--finish", Twins.TIMEOUT));
-            return problems(finishes.getLast());
-        });
-        twins.add(new WarningsProbe(copies.peekLast(), finishes.peekLast()));
-
+        new Moves(name, source, target).finish(twins);
         twins.judge();
-    }
-
-    private static List<Problem> problems(MoveRun.Report report) {
-        List<Problem> problems = ((List<?>) report.json().get("errors"))
-                .stream()
-                        .map(error -> (Map<?, ?>) error)
-                        .map(error -> new Problem(
-                                (String) error.get("topic"), (String) error.get("code"), (String) error.get("text")))
-                        .toList();
-        assertThat(report.exitCode() == 1).as("%s", report).isEqualTo(!problems.isEmpty());
-        return problems;
     }
 }

@@ -15,6 +15,7 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.common.TopicPartition;
 
 /**
  * One run of the twin test.
@@ -57,16 +58,24 @@ final class Twins {
      * @param abilities those that the topics may use
      */
     Twins(String name, Set<Ability> abilities, Site destination) {
+        this(name, draw(name, abilities), destination);
+    }
+
+    Twins(String name, List<Recipe> recipes, Site destination) {
         this.name = name;
         this.destination = destination;
+        this.recipes = recipes;
+        remaining = new ArrayList<>(recipes);
+    }
+
+    static List<Recipe> draw(String name, Set<Ability> abilities) {
         String only = System.getProperty("twin.only");
-        recipes = (only == null
+        return (only == null
                         ? IntStream.range(0, TOPICS)
                         : Stream.of(only.split(",")).mapToInt(Integer::parseInt))
                 .mapToObj(number -> Generator.recipe(31 * SEED + name.hashCode(), number, abilities))
                 .filter(recipe -> !recipe.name().matches(System.getProperty("twin.skip", "")))
                 .toList();
-        remaining = new ArrayList<>(recipes);
     }
 
     /** Those that no command has refused or failed. */
@@ -84,10 +93,21 @@ final class Twins {
      * @param closingMarkers see {@link RecordsProbe}
      */
     Survey generate(Site origin, int closingMarkers) {
+        Survey original = write(origin);
+        ask(original, closingMarkers);
+        return original;
+    }
+
+    /** The first step. */
+    Survey write(Site origin) {
         new Author(origin, recipes()).write();
         Users.addToOrigin(origin, recipes());
         say("generated");
-        Survey original = Survey.of(origin, recipes());
+        return Survey.of(origin, recipes());
+    }
+
+    /** The second step. */
+    void ask(Survey original, int closingMarkers) {
         probes.addAll(List.of(
                 new RecordsProbe(original.logs(), closingMarkers),
                 new SearchProbe(original),
@@ -98,7 +118,6 @@ final class Twins {
                 new RightsProbe(original)));
         refusals = new Refusals(original);
         say("asked the origin");
-        return original;
     }
 
     void add(Probe probe) {
@@ -170,29 +189,42 @@ final class Twins {
     /** What a refusal must leave as it is on the destination. */
     private Map<String, String> state(List<String> topics) {
         Set<String> existing = destination.topics();
-        List<Recipe> present = recipes.stream()
-                .filter(recipe -> topics.contains(recipe.name()) && existing.contains(recipe.name()))
-                .toList();
+        List<String> present =
+                topics.stream().filter(existing::contains).distinct().toList();
         Map<String, String> state = new HashMap<>();
         topics.forEach(topic -> state.put(topic, "no topic"));
         destination
-                .configs(Recipe.names(present))
+                .configs(present)
                 .forEach((topic, config) ->
                         state.put(topic, Site.overrides(config).toString()));
-        present.forEach(recipe ->
-                state.merge(recipe.name(), " up to " + destination.ends(recipe.topicPartitions()), String::concat));
+        destination.describe(present).forEach((topic, described) -> {
+            List<TopicPartition> partitions = described.partitions().stream()
+                    .map(partition -> new TopicPartition(topic, partition.partition()))
+                    .toList();
+            state.merge(topic, " up to " + destination.ends(partitions), String::concat);
+        });
         return state;
     }
 
     /** The last step. */
     void judge() throws IOException {
+        age();
+        compare();
+    }
+
+    /** The last step of a run whose topics another one continues. It asks nothing, and fails only with the problems of the commands. */
+    void ageOnly() throws IOException {
+        age();
+        assertNoDifference();
+    }
+
+    private void age() throws IOException {
         say("moved");
         dropMissing();
         if (!remaining.isEmpty()) {
             new Aging(destination, names()).run();
             say("aged");
         }
-        compare();
     }
 
     /** Fails with all differences of the run. */
@@ -201,8 +233,12 @@ final class Twins {
             Survey twin = Survey.of(destination, recipes());
             probes.forEach(probe -> probe.judge(twin, verdict));
         }
+        assertNoDifference();
+    }
+
+    private void assertNoDifference() {
         List<String> report = verdict.report(recipes);
-        say("compared " + remaining.size() + " of " + recipes.size() + " topics; refused: " + verdict.refusals()
+        say("brought " + remaining.size() + " of " + recipes.size() + " topics; refused: " + verdict.refusals()
                 + "; topics that differ: " + report.size());
 
         assertThat(report)

@@ -22,6 +22,8 @@ final class Verdict {
         MISSING,
         PARTITIONS,
         START,
+        /** The old cluster has lost records that only the new one had deleted. */
+        HISTORY,
         END,
         RECORDS,
         MARKERS,

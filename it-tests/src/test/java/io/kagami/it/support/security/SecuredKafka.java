@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.tools.attach.VirtualMachine;
 import io.kagami.cli.demo.ForkedKafka;
 import io.kagami.cli.demo.ForkedKafka.Listener;
+import io.kagami.it.support.Announce;
 import io.kagami.it.support.Eventually;
 import io.kagami.it.support.Fill;
 import io.kagami.it.support.Ports;
@@ -64,6 +65,7 @@ public final class SecuredKafka implements AutoCloseable {
     private final Map<String, String> addresses = new HashMap<>();
 
     private int brokers = 1;
+    private String heap = "512m";
     private ForkedKafka kafka;
     private Admin admin;
 
@@ -118,14 +120,29 @@ public final class SecuredKafka implements AutoCloseable {
             }
         }
         kafka = ForkedKafka.start(new ForkedKafka.Options(
-                version, brokers, dir, props, "512m", new ForkedKafka.Extensions(all, options, jars)));
+                version, brokers, dir, props, heap, new ForkedKafka.Extensions(all, options, jars)));
         admin = Fill.admin(plaintext());
     }
 
     /** Starts several brokers, each with all listeners. */
     public void startCluster(int count) {
         brokers = count;
+        heap = "320m";
+        props.putIfAbsent("log.cleaner.dedupe.buffer.size", "8388608");
         start();
+    }
+
+    /** Kills the broker that leads the topic's first partition, and returns its number. */
+    public int killLeader(String topic) {
+        int leader = Fill.get(admin.describeTopics(List.of(topic)).allTopicNames())
+                .get(topic)
+                .partitions()
+                .getFirst()
+                .leader()
+                .id();
+        Announce.say("Killing broker " + leader + " of " + dir.getFileName());
+        kafka.kill(leader);
+        return leader;
     }
 
     public ForkedKafka process() {
