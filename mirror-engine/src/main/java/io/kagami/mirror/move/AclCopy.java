@@ -112,7 +112,7 @@ record AclCopy(Side source, Side target) {
             refusals.accept(
                     Code.TARGET_DENIES.of(
                             null,
-                            "the target denies ALTER on the cluster, which --acls needs. Allow that to the principal of --to-config"));
+                            "the target denies ALTER on the cluster, which --acls needs. Allow that to the move's principal there"));
         }
         return List.copyOf(missing);
     }

@@ -101,12 +101,10 @@ record Continuation(MoveContext move) {
         List<Finding> refusals = new ArrayList<>();
         List<String> needs = needs(target, names, lasting);
         if (!needs.isEmpty()) {
-            // The finding is worded for the direction of the command.
-            String option = move.stored().isBack() == move.request().isBack() ? "--to-config" : "--from-config";
             refusals.add(Code.TARGET_DENIES.of(
                     null,
                     "the copy to " + target.cluster().servers() + " needs " + String.join("; ", needs)
-                            + ". Rights are those of the principal of " + option));
+                            + ". Rights are those of the move's principal there"));
         }
         if (!move.request().has(Option.NO_ACLS) && new AclCopy(move.source(), target).leaks(names)) {
             refusals.add(Code.ACLS_MISSING.of(

@@ -16,7 +16,6 @@ import java.util.Collection;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
-import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -83,8 +82,6 @@ final class Findings {
             StatusCode.PUSH_STARTING,
             StatusCode.SUPERSEDED);
 
-    private static final Pattern CLIENT_FILE = Pattern.compile("--(from|to)-config");
-
     private Findings() {}
 
     static Finding of(String topic, Notice notice) {
@@ -120,7 +117,7 @@ final class Findings {
                         + " target the source's offsets. If it has also run on the target, that needs --force, and keeps the target's");
     }
 
-    /** Its source is the new cluster, so the client files are swapped. Its target has the original, which no remedy may delete. */
+    /** Its source is the new cluster, and its target has the original, which no remedy may delete. */
     static Finding ofCopyBack(Finding finding) {
         Fix fix = switch (finding.fix()) {
             case START_OVER, SAVE_AND_START_OVER, ABANDON -> Fix.END_COPY_BACK;
@@ -131,11 +128,7 @@ final class Findings {
                 finding.code(),
                 finding.topic(),
                 finding.group(),
-                "on the way back, where the target is the old cluster: "
-                        + CLIENT_FILE
-                                .matcher(finding.text())
-                                .replaceAll(
-                                        found -> found.group().equals("--to-config") ? "--from-config" : "--to-config"),
+                "on the way back, where the target is the old cluster: " + finding.text(),
                 fix);
     }
 

@@ -164,7 +164,7 @@ final class Finish {
                     "an exactly-once application may also use " + Printable.list(unknown, Printable::of, 20)
                             + ", which would stay on the source. To let the move find out, allow READ on the topic "
                             + InternalRecords.OFFSETS_TOPIC
-                            + " to the principal of --from-config. If none does, name them in --exclude"));
+                            + " of the source to the move's principal. If none does, name them in --exclude"));
         }
         return refusals;
     }

@@ -168,7 +168,7 @@ final class Planner {
     }
 
     private void checkSourceGroups(GroupReader.Listing listing) {
-        String remedy = "Allow DESCRIBE on the groups to the principal of --from-config";
+        String remedy = "Allow DESCRIBE on the source's groups to the move's principal";
         if (!listing.denied().isEmpty()) {
             refusals.add(deniedGroups(listing));
         } else if (!AclCopy.mayDescribeCluster(source) && !mayDescribeAnyGroup()) {
@@ -184,7 +184,7 @@ final class Planner {
         return Code.SOURCE_DENIES.of(
                 null,
                 "the source denies DESCRIBE on the groups " + Printable.list(listing.denied(), Printable::of, 10)
-                        + ". Allow that to the principal of --from-config");
+                        + ". Allow that to the move's principal there");
     }
 
     /** Only an ACL for all groups covers this name. */
@@ -241,7 +241,7 @@ final class Planner {
             refusals.add(Code.TARGET_DENIES.of(
                     null,
                     "the target denies READ on the groups " + Printable.list(denied, Printable::of, 10)
-                            + ". Allow that to the principal of --to-config"));
+                            + ". Allow that to the move's principal there"));
         }
     }
 

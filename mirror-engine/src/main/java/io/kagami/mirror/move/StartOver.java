@@ -157,7 +157,7 @@ record StartOver(MoveContext move) {
                         TopicCalls.delete(metadata.topics().get(name).topicId(), DELETE_MS));
         if (result.error() == Errors.TOPIC_AUTHORIZATION_FAILED) {
             return Optional.of(Code.TARGET_DENIES.of(
-                    name, "the target denies DELETE on the topic. Allow that to the principal of --to-config"));
+                    name, "the target denies DELETE on the topic. Allow that to the move's principal there"));
         } else if (!result.ok() && result.error() != Errors.UNKNOWN_TOPIC_ID) {
             return Optional.of(Code.ERROR.of(
                     name,

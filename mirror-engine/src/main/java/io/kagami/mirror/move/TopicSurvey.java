@@ -117,7 +117,7 @@ final class TopicSurvey {
             return Optional.of(Code.SOURCE_DENIES.of(
                     topic,
                     "the source denies " + String.join(" and ", denied)
-                            + " on the topic. Allow that to the principal of --from-config"));
+                            + " on the topic. Allow that to the move's principal there"));
         } else if (!configs.ok()) {
             return Optional.of(
                     Code.ERROR.of(topic, "the source does not return the topic's configs: " + configs.reason()));

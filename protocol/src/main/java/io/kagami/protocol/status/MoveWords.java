@@ -81,7 +81,7 @@ final class MoveWords {
         return switch (code) {
             case WRONG_CLUSTER ->
                 "the cluster at that address has the ID {clusterId}, but the move began with {pinnedId}";
-            case READ_DENIED -> "the source denies READ on the topic. Allow that to the principal of --from-config";
+            case READ_DENIED -> "the source denies READ on the topic. Allow that to the move's principal there";
             case TOPIC_DELETED -> "the topic was deleted on the source, so only the target may have its records";
             case TOPIC_RECREATED, SOURCE_OFFSET_DECREASED, PARTITIONS_REMOVED ->
                 "the topic was deleted and created again on the source, so only the target may have its old records";
@@ -111,10 +111,10 @@ final class MoveWords {
             case PUSH_OF_READ_ONLY -> "the topic is not ready to be copied to the target";
             case PUSH_TO_SOURCE -> "the target is the same cluster as the source. Check its address";
             case PUSH_DENIED ->
-                "the target denies {operations} on {resource}. Allow that to the principal of --to-config";
+                "the target denies {operations} on {resource}. Allow that to the move's principal there";
             case PUSH_NEEDS_MARKERS ->
                 "the target forbids transaction markers, which the topic needs< at offset {offset}><, because {reason}>."
-                        + " Allow ALTER (before Kafka 3.8, CLUSTER_ACTION) on its cluster to the principal of --to-config."
+                        + " Allow ALTER (before Kafka 3.8, CLUSTER_ACTION) on its cluster to the move's principal."
                         + " If its service does not offer that, leave the topic out with --exclude, or --abandon a copy that has begun";
             case PUSH_UNSUPPORTED ->
                 "the target needs the requests of Apache Kafka 2.8, and message format 2: {reason}";

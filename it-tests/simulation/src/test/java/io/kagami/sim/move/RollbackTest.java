@@ -31,7 +31,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
-import java.util.stream.Stream;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
@@ -185,26 +184,15 @@ class RollbackTest {
         });
     }
 
-    private static List<String> clientFiles(Outcome outcome) {
-        return outcome.errors().stream()
-                .flatMap(error -> Stream.of("--from-config", "--to-config").filter(error.text()::contains))
-                .toList();
-    }
-
     @Test
-    void aMissingRightNamesTheClientFileOfItsCluster() {
+    void aRollbackNeedsItsRightsOnTheNewClusterToo() {
         simulate(world -> {
             moved(world);
-            world.oldApis.deny(ResourceType.TOPIC, AclOperation.WRITE);
-            assertThat(clientFiles(world.rollBack(TOPICS))).containsExactly("--from-config");
-            assertThat(clientFiles(world.run(FINISH, TWO_WAY))).containsExactly("--from-config");
-
-            world.oldApis.allowAll();
             world.nextApis.denyCluster();
-            assertThat(clientFiles(world.rollBack(TOPICS, TWO_WAY))).containsExactly("--to-config");
+            assertThat(errors(world.rollBack(TOPICS, TWO_WAY))).containsExactly("TARGET_DENIES");
 
             world.next.unreadable.add(TOPIC);
-            assertThat(clientFiles(world.rollBack(TOPICS))).containsExactly("--to-config");
+            assertThat(errors(world.rollBack(TOPICS))).containsExactly("SOURCE_DENIES");
         });
     }
 
