@@ -65,7 +65,10 @@ final class Moves {
         twins.admit(topics -> {
             String[] command = {"--roll-back", "--topics", String.join(",", topics), Twins.TIMEOUT};
             List<Problem> problems = problems(move.run(command));
-            return shorter.suspend(problems) ? problems(move.run(command)) : problems;
+            while (shorter.suspend(problems)) {
+                problems = problems(move.run(command));
+            }
+            return problems;
         });
     }
 

@@ -196,6 +196,36 @@ record Continuation(MoveContext move) {
         move.store();
     }
 
+    /** The handover would refuse these too, but only once the applications have stopped. */
+    List<Finding> shortenedRetention(List<String> topics) {
+        Map<String, Resumption> resumed = move.stored().resumed();
+        List<String> names = topics.stream()
+                .filter(name -> resumed.containsKey(name)
+                        && resumed.get(name).retention() != null
+                        && resumed.get(name).ends().stream().anyMatch(end -> end > 0))
+                .toList();
+        return names.isEmpty()
+                ? List.of()
+                : configs(move.source(), names).values().stream()
+                        .flatMap(topic -> shortenedRetention(
+                                topic, resumed.get(topic.name()).retention()))
+                        .toList();
+    }
+
+    private static Stream<Finding> shortenedRetention(SourceTopic topic, Retention own) {
+        return Stream.of(
+                        Map.entry(TopicConfig.RETENTION_MS_CONFIG, own.ms()),
+                        Map.entry(TopicConfig.RETENTION_BYTES_CONFIG, own.bytes()))
+                .filter(limit -> topic.limit(limit.getKey()) >= 0
+                        && (limit.getValue() < 0 || topic.limit(limit.getKey()) < limit.getValue()))
+                .map(limit -> Findings.of(
+                        topic.name(),
+                        StatusCode.HANDOVER_SHORTENS_RETENTION.of(
+                                "configs",
+                                limit.getKey() + "=" + topic.limit(limit.getKey()) + " in place of "
+                                        + limit.getValue())));
+    }
+
     /** A topic whose configs cannot be read gets none. Its plan refuses it. */
     private static Map<String, SourceTopic> configs(Side side, List<String> names) {
         Map<String, SourceTopic> topics = new HashMap<>();

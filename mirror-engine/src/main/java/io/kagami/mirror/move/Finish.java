@@ -115,6 +115,7 @@ final class Finish {
                         .ifPresent(refusals::add));
         if (first) {
             refusals.addAll(splits(wanted, listing));
+            refusals.addAll(new Continuation(move).shortenedRetention(active));
         }
         GroupSwitch.Readiness named = refusals.isEmpty() ? groups.await(wanted) : GroupSwitch.Readiness.READY;
         refusals.addAll(named.refusals());

@@ -184,6 +184,24 @@ class RollbackTest {
         });
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"retention.ms", "retention.bytes"})
+    void aShortenedRetentionIsRefusedWhileTheApplicationsStillRun(String key) {
+        simulate(world -> {
+            moved(world);
+            Map<String, String> configs = new TreeMap<>(world.next.configs.getOrDefault(TOPIC, Map.of()));
+            Map<String, String> shorter = new TreeMap<>(configs);
+            shorter.put(key, "360000000");
+            world.next.configs.put(TOPIC, shorter);
+            world.next.groups.active.add(TOPIC);
+            assertThat(errors(world.rollBack(TOPICS))).containsExactly("HANDOVER_SHORTENS_RETENTION");
+
+            world.next.groups.active.remove(TOPIC);
+            world.next.configs.put(TOPIC, configs);
+            finished(world.rollBack(TOPICS));
+        });
+    }
+
     @Test
     void aRollbackNeedsItsRightsOnTheNewClusterToo() {
         simulate(world -> {
