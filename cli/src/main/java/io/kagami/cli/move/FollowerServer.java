@@ -4,6 +4,7 @@ import io.kagami.cli.file.FileReason;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.TerminalSize;
 import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.move.MoveView;
 import io.kagami.protocol.platform.Tasks;
 import java.io.CharArrayWriter;
 import java.io.IOException;
@@ -19,6 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -43,6 +45,9 @@ final class FollowerServer implements AutoCloseable {
     private final Commands commands;
     private final Set<Frames> connections = ConcurrentHashMap.newKeySet();
 
+    /** False if the process has ended first. */
+    private final CompletableFuture<Boolean> following = new CompletableFuture<>();
+
     /** Null until it listens. */
     private volatile ServerSocketChannel listener;
 
@@ -51,8 +56,17 @@ final class FollowerServer implements AutoCloseable {
         this.commands = commands;
     }
 
-    /** The process must have the directory's lock. */
-    void listen() {
+    /** From its first event on, the move has the directory's lock. A command that comes while it starts waits for it. */
+    void onEvent(MoveView.Event event) {
+        if (listener == null) {
+            listen();
+        }
+        if (event == MoveView.Event.FOLLOWING) {
+            following.complete(true);
+        }
+    }
+
+    private void listen() {
         try {
             Files.createDirectories(socket.getParent());
             Files.setPosixFilePermissions(socket.getParent(), PosixFilePermissions.fromString("rwx------"));
@@ -85,6 +99,7 @@ final class FollowerServer implements AutoCloseable {
     /** Cancels the running commands, whose clients then report the end. The file stays, because a successor may have replaced it already. */
     @Override
     public void close() {
+        following.complete(false);
         try {
             if (listener != null) {
                 listener.close();
@@ -121,6 +136,12 @@ final class FollowerServer implements AutoCloseable {
                     Screen screen = screen(start.get());
                     List<String> arguments = ((List<?>) start.get().get("arguments"))
                             .stream().map(String::valueOf).toList();
+                    if (!following.isDone()) {
+                        screen.err().println("Waiting for the process that follows the move, which is starting");
+                    }
+                    if (!following.join() || cancelled) {
+                        return;
+                    }
                     int code = commands.run(arguments, screen, () -> cancelled);
                     screen.out().flush();
                     screen.err().flush();

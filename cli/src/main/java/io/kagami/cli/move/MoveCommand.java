@@ -326,7 +326,8 @@ public final class MoveCommand implements Callable<Integer> {
         FollowerServer server = new FollowerServer(
                 Objects.requireNonNullElse(dir, Path.of("")),
                 (arguments, remote, cancelled) -> join(mover, request, arguments, remote, cancelled));
-        MoveScreen view = new MoveScreen(screen, json, request, server::listen);
+        MoveScreen view = new MoveScreen(
+                screen, json, request, request.has(MoveRequest.Option.FOLLOW) ? server::onEvent : event -> {});
         Thread onSignal = new Thread(
                 () -> {
                     view.abort(

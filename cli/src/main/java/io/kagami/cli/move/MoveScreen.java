@@ -33,6 +33,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -53,25 +54,26 @@ final class MoveScreen implements MoveView {
     private final Path dir;
     private final boolean back;
     private final boolean twoWay;
+    private final boolean abandons;
     private final String from;
     private final String to;
     private final LivePanel panel;
-    private final Runnable onFollowing;
+    private final Consumer<Event> onEvent;
     private String lastStatus = "";
     private long lastLineMs;
     private boolean aborted;
     private boolean followed;
     private volatile boolean misspelled;
 
-    /** @param onFollowing runs when further commands can join the move */
-    MoveScreen(Screen screen, boolean json, MoveRequest request, Runnable onFollowing) {
-        this.onFollowing = onFollowing;
+    MoveScreen(Screen screen, boolean json, MoveRequest request, Consumer<Event> onEvent) {
+        this.onEvent = onEvent;
         this.result = screen;
         this.screen = json ? Screen.plain(screen.err(), screen.err()) : screen;
         this.json = json;
         this.dir = request.dir();
         this.back = request.isBack();
         this.twoWay = request.has(MoveRequest.Option.TWO_WAY);
+        this.abandons = request.has(MoveRequest.Option.ABANDON);
         this.from = (back ? request.target() : request.source()).servers();
         this.to = (back ? request.source() : request.target()).servers();
         this.panel = new LivePanel(this.screen);
@@ -79,7 +81,7 @@ final class MoveScreen implements MoveView {
 
     /** For a command that runs beside the one with {@code --follow}. */
     static MoveScreen joined(Screen screen, boolean json, MoveRequest request) {
-        MoveScreen view = new MoveScreen(screen, json, request, () -> {});
+        MoveScreen view = new MoveScreen(screen, json, request, event -> {});
         view.followed = true;
         return view;
     }
@@ -328,6 +330,7 @@ final class MoveScreen implements MoveView {
 
     @Override
     public void tell(Event event, List<String> topics) {
+        onEvent.accept(event);
         String names = TopicNotes.names(topics);
         switch (event) {
             case CONTINUING -> say("Continuing the move from " + from + " to " + to + ".");
@@ -340,11 +343,9 @@ final class MoveScreen implements MoveView {
                 say("The source has received further records for " + names
                         + ", which are copied now. Do not start the applications on the target yet.");
             case ABANDONING -> status("Restoring the target's configs");
-            case FOLLOWING -> {
-                onFollowing.run();
+            case FOLLOWING ->
                 say("This process keeps copying, and runs the other commands for this directory, such as: "
                         + results().command("--status"));
-            }
         }
     }
 
@@ -403,25 +404,7 @@ final class MoveScreen implements MoveView {
         switch (outcome.state()) {
             case PLANNED -> print(List.of("", "This was a dry run; nothing was changed."));
             case STATUS -> status(outcome);
-            case REFUSED ->
-                printFailure(
-                        (back ? "The rollback" : "The move") + " is refused, and nothing was written to "
-                                + (back ? to : "the target") + ".",
-                        outcome);
-            case FAILED -> {
-                if (outcome.receipts().isEmpty() && outcome.groups().isEmpty() && outcome.concernsOnlySwitched()) {
-                    printFailure("These topics have moved earlier, and need your attention:", outcome);
-                } else if (outcome.receipts().isEmpty() && outcome.groups().isEmpty()) {
-                    printFailure(
-                            (back ? "The rollback" : "The move")
-                                    + " has not finished. Do not start the applications on "
-                                    + (back ? to : "the target") + ".",
-                            outcome);
-                } else {
-                    print(results().receipt(outcome));
-                    printFailure("These other topics need your attention:", outcome);
-                }
-            }
+            case REFUSED, FAILED -> printProblems(outcome);
             case CAUGHT_UP -> {
                 print(List.of(
                         "", screen.bold(hasCaughtUp(topics.size(), outcome.users()) + ". The move has not finished.")));
@@ -459,6 +442,23 @@ final class MoveScreen implements MoveView {
             printFailure("These problems need your attention:", outcome);
         } else if (!status.next().isEmpty()) {
             print(lines.next(results().command(status.next().toArray(String[]::new))));
+        }
+    }
+
+    private void printProblems(Outcome outcome) {
+        String subject = back ? "The rollback" : "The move";
+        String target = back ? to : "the target";
+        if (abandons && back) {
+            printFailure("The copy back to " + to + " has not ended.", outcome);
+        } else if (outcome.state() == Outcome.State.REFUSED) {
+            printFailure(subject + " is refused, and nothing was written to " + target + ".", outcome);
+        } else if (!outcome.receipts().isEmpty() || !outcome.groups().isEmpty()) {
+            print(results().receipt(outcome));
+            printFailure("These other topics need your attention:", outcome);
+        } else if (outcome.concernsOnlySwitched()) {
+            printFailure("These topics have moved earlier, and need your attention:", outcome);
+        } else {
+            printFailure(subject + " has not finished. Do not start the applications on " + target + ".", outcome);
         }
     }
 

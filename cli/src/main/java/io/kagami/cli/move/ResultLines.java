@@ -110,7 +110,8 @@ record ResultLines(Screen screen, Path dir, String from, String to, boolean back
                         dir.resolve(back ? "rollback.json" : "receipt.json").toString());
         if (twoWay) {
             answer.fact(
-                    "Copy back", followed ? "runs to " + from : "is not running until you run: " + command("--follow"));
+                    "Copy back",
+                    followed ? "begins now, to " + from : "is not running until you run: " + command("--follow"));
         }
         if (!outcome.staying().isEmpty()) {
             answer.fact(

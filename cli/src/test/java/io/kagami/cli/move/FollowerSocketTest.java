@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.TerminalSize;
 import io.kagami.protocol.client.blocking.Refused;
+import io.kagami.protocol.move.MoveView;
 import io.kagami.protocol.platform.Tasks;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -21,11 +22,14 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Both ends of the socket in a move's directory. */
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -49,7 +53,7 @@ class FollowerSocketTest {
     private FollowerServer listen(FollowerServer.Commands commands) {
         FollowerServer server = new FollowerServer(dir, commands);
         servers.add(server);
-        server.listen();
+        server.onEvent(MoveView.Event.FOLLOWING);
         return server;
     }
 
@@ -71,6 +75,30 @@ class FollowerSocketTest {
 
         assertThat(out).hasToString("[--groups=a\nb, --yes]\n" + large);
         assertThat(err).hasToString("unflushed");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aCommandWaitsForAProcessThatIsStarting(boolean starts) throws IOException {
+        AtomicInteger runs = new AtomicInteger();
+        FollowerServer server = new FollowerServer(dir, (arguments, screen, cancelled) -> runs.incrementAndGet());
+        servers.add(server);
+        server.onEvent(MoveView.Event.CONTINUING);
+        try (Frames frames = new Frames(connect().channel())) {
+            frames.send(START);
+            assertThat(frames.receive().orElseThrow().containsKey("err")).isTrue();
+            assertThat(runs).hasValue(0);
+
+            if (starts) {
+                server.onEvent(MoveView.Event.FOLLOWING);
+            } else {
+                server.close();
+            }
+
+            assertThat(frames.receive().map(frame -> frame.containsKey("exit")).orElse(false))
+                    .isEqualTo(starts);
+            assertThat(runs).hasValue(starts ? 1 : 0);
+        }
     }
 
     @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.cli.ShellRun;
 import io.kagami.cli.view.ExitCode;
+import io.kagami.protocol.move.MoveView;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -42,7 +43,7 @@ class MoveCommandTest {
             received.add(arguments);
             return OF_FOLLOWER;
         });
-        follower.listen();
+        follower.onEvent(MoveView.Event.FOLLOWING);
     }
 
     @AfterEach

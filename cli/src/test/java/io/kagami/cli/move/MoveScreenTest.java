@@ -58,7 +58,10 @@ class MoveScreenTest {
     private MoveScreen screen(boolean live, boolean json) {
         out.getBuffer().setLength(0);
         return new MoveScreen(
-                new Screen(new PrintWriter(out), new PrintWriter(err), live, 80, true, false), json, REQUEST, () -> {});
+                new Screen(new PrintWriter(out), new PrintWriter(err), live, 80, true, false),
+                json,
+                REQUEST,
+                event -> {});
     }
 
     private static PlanSummary plan() {

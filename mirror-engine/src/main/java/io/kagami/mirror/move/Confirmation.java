@@ -135,7 +135,8 @@ record Confirmation(MoveContext move, SourceReader source) {
                         + usedBy(LateRecords.changedGroups(receipt, onTarget), "target")
                         + ". Stop the producers on the source. " + finish
                         + " copies those records as long as no application has used the target's topic."
-                        + " Otherwise send them there yourself, and repeat the command with " + finish + " --force");
+                        + " Otherwise send them there yourself, and repeat the command with " + finish
+                        + " --force, which accepts only the records that a failed " + finish + " has reported");
     }
 
     private static String usedBy(List<String> groups, String cluster) {

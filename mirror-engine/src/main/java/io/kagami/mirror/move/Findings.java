@@ -118,7 +118,7 @@ final class Findings {
     }
 
     /** Its source is the new cluster, and its target has the original, which no remedy may delete. */
-    static Finding ofCopyBack(Finding finding) {
+    static Finding ofCopyBack(Finding finding, String source, String target) {
         Fix fix = switch (finding.fix()) {
             case START_OVER, SAVE_AND_START_OVER, ABANDON -> Fix.END_COPY_BACK;
             case FINISH_GROUP -> Fix.ROLL_BACK_GROUP;
@@ -128,7 +128,7 @@ final class Findings {
                 finding.code(),
                 finding.topic(),
                 finding.group(),
-                "on the way back, where the target is the old cluster: " + finding.text(),
+                "on the way back, the source is " + source + " and the target is " + target + ": " + finding.text(),
                 fix);
     }
 

@@ -118,7 +118,12 @@ final class MoveContext {
 
     /** Findings speak of the source and the target of their direction, and their remedies must not delete the original. */
     List<Finding> worded(List<Finding> findings) {
-        return stored.isBack() ? findings.stream().map(Findings::ofCopyBack).toList() : findings;
+        return stored.isBack()
+                ? findings.stream()
+                        .map(finding -> Findings.ofCopyBack(
+                                finding, source.wire().address(), target.wire().address()))
+                        .toList()
+                : findings;
     }
 
     MoveProcess process() {

@@ -59,8 +59,7 @@ final class MoveDirectory implements AutoCloseable {
             if (!tryLock(channel)) {
                 channel.close();
                 throw new Refused("Another kagami move is running in " + path
-                        + ". Wait for it, or stop it with Ctrl-C; the next command continues its work."
-                        + " One with --follow takes further commands once it has begun to copy.");
+                        + ". Wait for it, or stop it with Ctrl-C; the next command continues its work.");
             }
             MoveDirectory directory = new MoveDirectory(path.toAbsolutePath(), channel);
             if (!Files.exists(path.resolve(STATE))) {

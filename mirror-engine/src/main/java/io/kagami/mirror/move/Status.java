@@ -203,7 +203,9 @@ final class Status {
             }
             groups.add(new MoveStatus.Group(
                     name,
-                    strays || late.contains(name) ? Cluster.BOTH : moved ? Cluster.TARGET : Cluster.SOURCE,
+                    strays || late.contains(name)
+                            ? among(onSource.containsKey(name), onTarget.containsKey(name))
+                            : moved ? Cluster.TARGET : Cluster.SOURCE,
                     !old.active().isEmpty() || !next.active().isEmpty(),
                     union(old.topics(), next.topics()),
                     applications.writtenBy(name).stream()
@@ -211,6 +213,10 @@ final class Status {
                             .toList()));
         }
         return groups;
+    }
+
+    private static Cluster among(boolean onSource, boolean onTarget) {
+        return onSource && onTarget ? Cluster.BOTH : onSource ? Cluster.SOURCE : Cluster.TARGET;
     }
 
     private static List<String> union(Set<String> one, Set<String> other) {

@@ -22,6 +22,7 @@ import io.kagami.protocol.move.MoveStatus.Stage;
 import io.kagami.protocol.move.MoveView.Event;
 import io.kagami.protocol.move.Outcome;
 import io.kagami.protocol.move.Selection;
+import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.source.Source;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.source.WriteFault;
@@ -198,7 +199,25 @@ class RollbackTest {
 
             world.next.groups.active.remove(TOPIC);
             world.next.configs.put(TOPIC, configs);
+            assertThat(finished(world.rollBack(TOPICS)).warnings())
+                    .noneMatch(warning -> warning.is(StatusCode.PUSH_CONFIG_DIFF));
+        });
+    }
+
+    @Test
+    void aGroupThatBeginsOnTheNewClusterAfterARollbackIsOnlyThere() {
+        simulate(world -> {
+            moved(world);
             finished(world.rollBack(TOPICS));
+            world.next.groups.commit(GROUP, TOPIC, 0, 1, -1);
+
+            Outcome outcome = world.run(STATUS);
+
+            assertThat(errors(outcome)).containsExactly("GROUP_ON_BOTH");
+            assertThat(outcome.status().groups())
+                    .filteredOn(group -> group.group().equals(GROUP))
+                    .map(MoveStatus.Group::cluster)
+                    .containsExactly(MoveStatus.Cluster.TARGET);
         });
     }
 

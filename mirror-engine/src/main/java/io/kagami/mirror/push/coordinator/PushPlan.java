@@ -104,8 +104,10 @@ record PushPlan(TopicChoice choice, Surveys surveys, PushOutlook outlook, Reader
         PlanFindings next = passed.ofPush().isEmpty()
                 ? findings
                 : findings.note(StatusCode.PUSH_CONFIGS.of("configs", TargetConfigs.describe(passed.ofPush())));
+        // A topic that returns takes whatever configs its applications have by then.
+        boolean returns = facts().policy().push().continuesLiveTopics() && !choice.startsEmpty();
         return with(next.note(new ConfigDiff(finalConfigs(), passed.after())
-                .notice(facts().target().exists()).stream()));
+                .notice(facts().target().exists() && !returns).stream()));
     }
 
     /** @param found the groups that read the target's topic */
