@@ -13,9 +13,15 @@ public record Policy(ForCopy copy, ForDrain drain, ForPush push) {
      * @param watchesOtherTopics whether it reports the source's topics that nobody has selected. A move selects its topics itself.
      * @param replacesRecreatedTopics whether it keeps the old copy of a topic that the source has recreated, and copies the new one
      * @param servesClients whether anyone but the process itself can log in, and read the copy
+     * @param lingerMs the least time between two small fetches. In a buffer, each leads to a write and a comparison on the target. Without a pause, a
+     *     trickle of small batches costs the three processes a quarter more CPU.
      */
     public record ForCopy(
-            boolean boundsLogs, boolean watchesOtherTopics, boolean replacesRecreatedTopics, boolean servesClients) {}
+            boolean boundsLogs,
+            boolean watchesOtherTopics,
+            boolean replacesRecreatedTopics,
+            boolean servesClients,
+            int lingerMs) {}
 
     /**
      * @param stopsTopics whether a topic can become writable here. If not, a failover is refused, a drain only proves that the copy is complete, and a
@@ -54,7 +60,8 @@ public record Policy(ForCopy copy, ForDrain drain, ForPush push) {
                         /* boundsLogs= */ buffer,
                         /* watchesOtherTopics= */ !buffer,
                         /* replacesRecreatedTopics= */ !buffer,
-                        /* servesClients= */ !buffer),
+                        /* servesClients= */ !buffer,
+                        /* lingerMs= */ buffer ? 5 : 0),
                 new ForDrain(/* stopsTopics= */ !buffer, /* provesSilence= */ !buffer),
                 new ForPush(
                         /* dropsRecords= */ buffer,

@@ -52,6 +52,8 @@ final class SourceFetcher implements CatchUp.Owner, SessionMeasurement {
 
     /** Replaces the long poll while a catch-up uses the same connection. */
     private static final int POLL_MS = 25;
+    /** A larger response is worth its requests, so the next fetch does not linger. */
+    private static final int LINGER_BYTES_MAX = 256 << 10;
     /** An empty catch-up keeps its connections for this long. */
     private static final long CATCH_UP_IDLE_MS = 10_000;
     /** A partition that was caught up this recently stays in the session if a response has no room for it. */
@@ -493,6 +495,7 @@ final class SourceFetcher implements CatchUp.Owner, SessionMeasurement {
                 reply -> {
                     size.answered(reply.sizeInBytes(), mirror.executor().elapsedMs() - nowMs, timeoutMs);
                     throttle.spendInSession(reply.sizeInBytes(), rates);
+                    linger(reply.sizeInBytes(), nowMs);
                     onResponse(used, plan, granted, nowMs, reply);
                 },
                 failure -> {
@@ -502,6 +505,14 @@ final class SourceFetcher implements CatchUp.Owner, SessionMeasurement {
                     budget.give(granted);
                     lost(used, failure);
                 });
+    }
+
+    private void linger(int responseBytes, long sentAtMs) {
+        long delayMs =
+                sentAtMs + mirror.policy().copy().lingerMs() - mirror.executor().elapsedMs();
+        if (delayMs > 0 && responseBytes < LINGER_BYTES_MAX && !paused) {
+            pauseFor(delayMs);
+        }
     }
 
     private boolean sharesConnection() {
