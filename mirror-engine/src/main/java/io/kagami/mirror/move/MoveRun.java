@@ -3,6 +3,7 @@ package io.kagami.mirror.move;
 import io.kagami.mirror.move.core.MoveState;
 import io.kagami.mirror.move.core.MoveState.Step;
 import io.kagami.mirror.operation.Steps;
+import io.kagami.protocol.client.ConnectionClosed;
 import io.kagami.protocol.client.blocking.Refused;
 import io.kagami.protocol.move.Finding;
 import java.util.List;
@@ -121,9 +122,15 @@ final class MoveRun implements Steps<MoveState> {
 
     @Override
     public Optional<MoveState> onFailure(MoveState state, Throwable failure) {
-        Optional<MoveState> next = failure instanceof Refused && !move.process().isClosed()
-                ? state.afterOutage(failure.getMessage(), Pauses.nowMs())
-                : Optional.empty();
+        if (!(failure instanceof Refused) || move.process().isClosed()) {
+            return Optional.empty();
+        }
+        // For a new move, an unreachable broker more likely has a wrong advertised listener.
+        boolean lostBroker = failure.getCause() instanceof ConnectionClosed
+                && move.stored().forward().route() != null;
+        Optional<MoveState> next = lostBroker
+                ? state.afterLostBroker(failure.getMessage(), Pauses.nowMs())
+                : state.afterOutage(failure.getMessage(), Pauses.nowMs());
         next.ifPresent(retry -> move.view().retrying(failure.getMessage()));
         return next.map(this::endingTurn);
     }

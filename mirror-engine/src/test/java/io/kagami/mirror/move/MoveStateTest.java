@@ -16,6 +16,7 @@ import io.kagami.protocol.move.Outcome.State;
 import io.kagami.protocol.move.Selection;
 import io.kagami.protocol.move.Users;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
@@ -163,6 +164,16 @@ class MoveStateTest {
                 .isEqualTo(Step.WATCH);
         assertThat(following.afterOutage("down", 9 * TIMEOUT_MS).orElseThrow().step())
                 .isEqualTo(Step.COPY);
+    }
+
+    @Test
+    void aLostBrokerRepeatsThePlanOnlyForAWhile() {
+        MoveState planning = begin().afterIdentification(Optional.empty());
+
+        assertThat(begin().afterLostBroker("down", 0)).isEmpty();
+        assertThat(planning.afterLostBroker("down", 0).map(MoveState::step)).contains(Step.IDENTIFY);
+        assertThat(planning.afterLostBroker("down", 30_000)).isEmpty();
+        assertThat(copying().afterLostBroker("down", 0).map(MoveState::step)).contains(Step.COPY);
     }
 
     @Test

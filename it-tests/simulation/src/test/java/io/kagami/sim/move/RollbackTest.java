@@ -24,6 +24,7 @@ import io.kagami.protocol.move.Outcome;
 import io.kagami.protocol.move.Selection;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.source.Source;
+import io.kagami.sim.source.SourceBroker;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.source.WriteFault;
 import java.util.ArrayList;
@@ -218,6 +219,19 @@ class RollbackTest {
                     .filteredOn(group -> group.group().equals(GROUP))
                     .map(MoveStatus.Group::cluster)
                     .containsExactly(MoveStatus.Cluster.TARGET);
+        });
+    }
+
+    @Test
+    void aRollbackOutwaitsABrokerThatHasJustDied() {
+        simulate(world -> {
+            moved(world);
+            useNewCluster(world);
+            SourceBroker broker = world.next.nodes.get(1);
+            broker.stop();
+            world.simulated.scheduler().after(10_000, broker::start);
+
+            finished(world.rollBack(TOPICS));
         });
     }
 

@@ -24,6 +24,7 @@ import java.util.stream.Stream;
 public record MoveState(MoveRequest request, Step step, long pauseMs, Round round, Waits waits, End end) {
     private static final long PAUSE_MS_MIN = 50;
     private static final long PAUSE_MS_MAX = 500;
+    private static final long FENCING_MS = 30_000;
 
     /** Readings of a large move take long, and must leave most of the time to the copy. */
     private static final int PAUSE_PER_ROUND = 4;
@@ -282,7 +283,15 @@ public record MoveState(MoveRequest request, Step step, long pauseMs, Round roun
         return any ? again(nowMs) : endWith(end);
     }
 
-    /** A cluster or the directory has refused a request. Empty before the rounds, where nothing is repeated. */
+    /** One broker of a cluster that has responded does not. The steps that only read and store begin again, until Kafka should have fenced it. */
+    public Optional<MoveState> afterLostBroker(String reason, long nowMs) {
+        return List.of(Step.REPORT, Step.PLAN, Step.RESUME).contains(step)
+                        && nowMs - waits.respondedAtMs < Math.min(FENCING_MS, request.timeoutMs())
+                ? Optional.of(new MoveState(request, Step.IDENTIFY, PAUSE_MS_MAX, round, waits, null))
+                : afterOutage(reason, nowMs);
+    }
+
+    /** A cluster or the directory has refused a request. Empty before the rounds. */
     public Optional<MoveState> afterOutage(String reason, long nowMs) {
         if (step.compareTo(Step.COPY) < 0) {
             return Optional.empty();
@@ -304,7 +313,7 @@ public record MoveState(MoveRequest request, Step step, long pauseMs, Round roun
 
     /** Whether other commands of the process may run before the next step. */
     public boolean endsTurn() {
-        return step == Step.COPY;
+        return step == Step.COPY || step == Step.IDENTIFY;
     }
 
     /** Whether a finish has passed its refusals once, and now waits for a silence. */
