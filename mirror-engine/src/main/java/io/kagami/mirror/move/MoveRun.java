@@ -90,7 +90,7 @@ final class MoveRun implements Steps<MoveState> {
                 state.afterSearch(late.search(wanted, state.waits().finishing(), finish.handedOver()), Pauses.nowMs());
             case REOPEN -> {
                 late.reopen(topics);
-                yield state.again(Pauses.nowMs());
+                yield state.afterReopening(Pauses.nowMs());
             }
             case MOVE_GROUPS -> state.afterGroups(finish.moveGroups(wanted), Pauses.nowMs());
             case CONFIRM ->

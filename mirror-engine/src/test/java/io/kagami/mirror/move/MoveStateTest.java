@@ -167,6 +167,16 @@ class MoveStateTest {
     }
 
     @Test
+    void theFirstCopyOfLateRecordsGetsATimeoutOfItsOwn() {
+        var inUse = new MoveState.Applications(List.of(), GROUP, List.of(), true);
+        MoveState reopened = awaiting().afterApplications(inUse, 0).afterReopening(TIMEOUT_MS);
+
+        assertThat(reopened.afterApplications(inUse, 2 * TIMEOUT_MS).step()).isEqualTo(Step.COPY);
+        assertThat(errors(reopened.afterReopening(2 * TIMEOUT_MS).afterApplications(inUse, 2 * TIMEOUT_MS + 1)))
+                .containsExactly("SOURCE_IN_USE");
+    }
+
+    @Test
     void aLostBrokerRepeatsThePlanOnlyForAWhile() {
         MoveState planning = begin().afterIdentification(Optional.empty());
 

@@ -87,6 +87,7 @@ public record MoveState(MoveRequest request, Step step, long pauseMs, Round roun
      *
      * @param respondedAtMs when a round last ended without an outage
      * @param applicationsSinceMs when a finish first had only the applications to wait for, or null
+     * @param renewed whether late records have started that wait again
      * @param setbacks why the last attempt to finish has failed
      */
     public record Waits(
@@ -94,17 +95,24 @@ public record MoveState(MoveRequest request, Step step, long pauseMs, Round roun
             long respondedAtMs,
             long caughtUpAtMs,
             Long applicationsSinceMs,
+            boolean renewed,
             List<Finding> setbacks) {
         private Waits respondedAt(long nowMs) {
-            return new Waits(finishing, nowMs, caughtUpAtMs, applicationsSinceMs, setbacks);
+            return new Waits(finishing, nowMs, caughtUpAtMs, applicationsSinceMs, renewed, setbacks);
         }
 
         private Waits caughtUpAt(long nowMs) {
-            return new Waits(finishing, respondedAtMs, nowMs, applicationsSinceMs, setbacks);
+            return new Waits(finishing, respondedAtMs, nowMs, applicationsSinceMs, renewed, setbacks);
+        }
+
+        private Waits renewedAt(long nowMs) {
+            return renewed || applicationsSinceMs == null
+                    ? this
+                    : new Waits(finishing, respondedAtMs, caughtUpAtMs, nowMs, true, setbacks);
         }
 
         private Waits forFinish() {
-            return new Waits(true, respondedAtMs, caughtUpAtMs, applicationsSinceMs, setbacks);
+            return new Waits(true, respondedAtMs, caughtUpAtMs, applicationsSinceMs, renewed, setbacks);
         }
 
         private Waits forApplications(long nowMs, List<Finding> failures) {
@@ -113,6 +121,7 @@ public record MoveState(MoveRequest request, Step step, long pauseMs, Round roun
                     respondedAtMs,
                     caughtUpAtMs,
                     applicationsSinceMs == null ? nowMs : applicationsSinceMs,
+                    renewed,
                     failures.isEmpty() ? setbacks : failures);
         }
     }
@@ -162,7 +171,7 @@ public record MoveState(MoveRequest request, Step step, long pauseMs, Round roun
                 Step.IDENTIFY,
                 0,
                 new Round(nowMs, List.of(), List.of(), -1),
-                new Waits(request.finishes(), nowMs, nowMs, null, List.of()),
+                new Waits(request.finishes(), nowMs, nowMs, null, false, List.of()),
                 null);
     }
 
@@ -300,6 +309,11 @@ public record MoveState(MoveRequest request, Step step, long pauseMs, Round roun
                 isOverdue(waits.respondedAtMs, nowMs) && !request.has(Option.FOLLOW)
                         ? endWith(End.failed(List.of(Code.NO_PROGRESS.of(null, reason))))
                         : nextRound(pauseAfterRound(nowMs), nowMs));
+    }
+
+    /** The silences before a handover and after its late records can take the whole timeout, so the first copy of those gets a new one. */
+    public MoveState afterReopening(long nowMs) {
+        return with(waits.renewedAt(nowMs)).again(nowMs);
     }
 
     /** Ends the round without an outage. */
