@@ -62,4 +62,12 @@ class GroupPlaceTest {
                         .verdict())
                 .isEqualTo(verdict);
     }
+
+    @ParameterizedTest
+    @CsvSource({"5, false", "7, false", "8, true"})
+    void anOffsetThatAnUnfinishedReturnHasSetIsNoCommit(long source, boolean committed) {
+        assertThat(new GroupPlace(offsets(source), offsets(9L), false, offsets(5L), Map.of(), offsets(7L), true)
+                        .hasCommittedSince())
+                .isEqualTo(committed);
+    }
 }

@@ -24,12 +24,13 @@ import io.kagami.protocol.move.Outcome;
 import io.kagami.protocol.move.Selection;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.source.Source;
-import io.kagami.sim.source.SourceBroker;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.source.WriteFault;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -223,15 +224,17 @@ class RollbackTest {
     }
 
     @Test
-    void aRollbackOutwaitsABrokerThatHasJustDied() {
+    void aRollbackBeginsAgainIfItLosesABrokerBeforeItsCopy() {
         simulate(world -> {
             moved(world);
             useNewCluster(world);
-            SourceBroker broker = world.next.nodes.get(1);
-            broker.stop();
-            world.simulated.scheduler().after(10_000, broker::start);
+            Set<ApiKeys> lost = EnumSet.of(ApiKeys.LIST_OFFSETS);
+            world.faults = request ->
+                    lost.remove(ApiKeys.forId(request.apiKey())) ? WriteFault.LOST_RESPONSE : WriteFault.NONE;
 
             finished(world.rollBack(TOPICS));
+
+            assertThat(lost).isEmpty();
         });
     }
 
