@@ -28,6 +28,8 @@ import org.apache.kafka.common.protocol.ApiKeys;
 
 /** The source or the target of a move. */
 final class Side implements AutoCloseable {
+    private static final long ELECTION_MS = 3_000;
+
     private final String role;
     private final MoveRequest.Client client;
     private final String servers;
@@ -101,9 +103,21 @@ final class Side implements AutoCloseable {
         return only(all, name -> isUserTopic(all.topics().get(name)));
     }
 
-    /** By topic and partition. It throws unless every leader responds. */
+    /** By topic and partition. It outwaits an election, and otherwise throws unless every leader responds. */
     Map<String, List<Long>> offsets(ClusterMetadata metadata, OffsetQuery query) {
-        return byTopic(new Offsets(wire).require(Offsets.leaders(metadata), query));
+        Map<TopicPartition, Integer> leaders = Offsets.leaders(metadata);
+        long beganMs = Pauses.nowMs();
+        while (true) {
+            try {
+                return byTopic(new Offsets(wire).require(leaders, query));
+            } catch (Refused e) {
+                if (Pauses.nowMs() - beganMs >= ELECTION_MS) {
+                    throw e;
+                }
+                Pauses.pause(ELECTION_MS / 10);
+                Offsets.leaders(existing(metadata.topics().keySet())).forEach(leaders::replace);
+            }
+        }
     }
 
     static Map<String, List<Long>> byTopic(Map<TopicPartition, Long> offsets) {

@@ -35,6 +35,7 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -239,6 +240,26 @@ class RollbackTest {
     }
 
     @Test
+    void aRollbackOutwaitsAnElectionBeforeItsCopy() {
+        simulate(world -> {
+            moved(world);
+            Set<ApiKeys> overtaken = EnumSet.of(ApiKeys.LIST_OFFSETS);
+            world.old.onRequest = (client, request) -> {
+                if (overtaken.remove(ApiKeys.forId(request.apiKey()))) {
+                    SourceLog log = world.old.log(TOPIC, 0);
+                    for (int before = log.leader; log.leader == before; ) {
+                        world.old.elect(log);
+                    }
+                }
+            };
+
+            finished(world.rollBack(TOPICS));
+
+            assertThat(overtaken).isEmpty();
+        });
+    }
+
+    @Test
     void aRollbackNeedsItsRightsOnTheNewClusterToo() {
         simulate(world -> {
             moved(world);
@@ -362,8 +383,19 @@ class RollbackTest {
             };
             assertThat(rollback.await()).isEmpty();
             world.faults = request -> WriteFault.NONE;
+            List<Long> fetched = new ArrayList<>();
+            world.next.onRequest = (client, request) -> {
+                // Only the node's copy has a fetch session.
+                if (request instanceof FetchRequestData fetch && fetch.sessionEpoch() >= 0) {
+                    fetch.topics()
+                            .forEach(topic -> topic.partitions().forEach(part -> fetched.add(part.fetchOffset())));
+                }
+            };
+            long finishedEnd = world.old.log(TOPIC, 0).end;
 
             finished(world.rollBack(TOPICS));
+
+            assertThat(fetched).contains(finishedEnd);
         });
     }
 
