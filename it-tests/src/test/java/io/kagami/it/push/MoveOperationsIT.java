@@ -110,8 +110,10 @@ class MoveOperationsIT {
                     Fill.get(admin.createPartitions(Map.of("resume-a", NewPartitions.increaseTo(3)))
                             .all());
                 }
-                Eventually.succeeds(PATIENCE, () -> assertThat(Eventually.ends(from, List.of("resume-a")))
-                        .hasSize(3));
+                Eventually.succeeds(
+                        PATIENCE,
+                        () -> assertThat(Eventually.ends(from, List.of("resume-a")))
+                                .hasSize(3));
                 Fill.batches(from, "resume-a", 3, 5);
                 awaitCopied("resume-a", "resume-b");
                 first.destroy();
@@ -139,8 +141,9 @@ class MoveOperationsIT {
     }
 
     private static void awaitCopied(String... topics) {
-        Eventually.within(PATIENCE).ignoreExceptions().until(() -> Eventually.ends(to, List.of(topics))
-                .equals(Eventually.ends(from, List.of(topics))));
+        Eventually.within(PATIENCE)
+                .ignoreExceptions()
+                .until(() -> Eventually.ends(to, List.of(topics)).equals(Eventually.ends(from, List.of(topics))));
     }
 
     @Test
