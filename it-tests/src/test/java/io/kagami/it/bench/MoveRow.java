@@ -22,7 +22,7 @@ record MoveRow(String codec, int partitions) implements Row {
 
     @Override
     public List<String> systems() {
-        return equals(WIDE) ? List.of(Systems.KAGAMI, Systems.MM2) : List.of(Systems.KAGAMI, Systems.MM2, Systems.BARE);
+        return List.of(Systems.KAGAMI, Systems.MM2, Systems.BARE);
     }
 
     @Override

@@ -122,10 +122,7 @@ final class RawClient implements AutoCloseable {
     /** Of topics of the same number of partitions, one after the other, in one request. */
     long[] ends(List<String> topics, int partitions) throws IOException {
         int topicBytes = topics.stream().mapToInt(String::length).sum() + topics.size() * (Short.BYTES + Integer.BYTES);
-        int room = HEAD_BYTES + topicBytes + topics.size() * partitions * (Integer.BYTES + Long.BYTES);
-        if (request.capacity() < room) {
-            request = ByteBuffer.allocate(room);
-        }
+        reserve(topicBytes + topics.size() * partitions * (Integer.BYTES + Long.BYTES));
         begin(LIST_OFFSETS, (short) 1);
         request.putInt(-1).putInt(topics.size());
         Map<String, Integer> places = new HashMap<>();
@@ -190,6 +187,7 @@ final class RawClient implements AutoCloseable {
     /** The same for the partitions in [from, to). */
     Fetched fetch(String topic, int from, int to, long[] offsets, FetchLimits limits, BatchSink sink)
             throws IOException {
+        reserve(topic.length() + (to - from) * (2 * Integer.BYTES + Long.BYTES));
         begin(FETCH, (short) 4);
         request.putInt(-1).putInt(limits.maxWaitMs()).putInt(1).putInt(limits.answerBytes());
         request.put((byte) 0).putInt(1);
@@ -273,6 +271,12 @@ final class RawClient implements AutoCloseable {
         }
         in.position(end);
         return records;
+    }
+
+    private void reserve(int bytes) {
+        if (request.capacity() < HEAD_BYTES + bytes) {
+            request = ByteBuffer.allocate(HEAD_BYTES + bytes);
+        }
     }
 
     private void begin(short api, short version) {
