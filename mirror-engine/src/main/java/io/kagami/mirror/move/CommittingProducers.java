@@ -63,11 +63,9 @@ final class CommittingProducers {
     }
 
     private void scan(ClusterMetadata metadata, TopicPartition partition, ProducerState writer, long lookBackMs) {
-        Map<TopicPartition, Integer> leader =
-                Map.of(partition, Offsets.leaders(metadata).get(partition));
         OffsetQuery since = OffsetQuery.committed(Math.max(0, writer.lastTimestamp() - lookBackMs));
-        AtomicLong next =
-                new AtomicLong(new Offsets(source.wire()).require(leader, since).get(partition));
+        AtomicLong next = new AtomicLong(
+                source.offsets(metadata, Set.of(partition), since).get(partition));
         SampleReader reader = new SampleReader(source.wire(), metadata);
         while (next.get() >= 0 && !found.contains(writer.producerId())) {
             reader.read(Map.of(partition, next.getAndSet(-1)), FETCH_BYTES, (same, data) -> {

@@ -45,15 +45,17 @@ final class CommonOffsets {
             return OptionalLong.of(ends.isEmpty() ? wanted : CopyStarts.of(Map.of(name, ends), partition));
         }
         long begun = CopyStarts.of(stored.opposite().fetchStarts(), partition);
-        StoredMove.Resumption resumption = stored.opposite().resumed().get(name);
         // Until it is ready for this copy, the node may have an earlier one.
-        if (wanted <= begun || (resumption != null && resumption.retention() == null)) {
+        if (wanted <= begun || stored.opposite().awaitsResumption(name)) {
             return OptionalLong.of(Math.min(wanted, begun));
         }
         copies = copies == null ? move.reversed().relay().topics() : copies;
         Relay.Topic copy = copies.getOrDefault(name, Relay.Topic.ABSENT);
         long confirmed = Math.max(begun, copy.confirmedOffset(partition.partition()));
-        return confirmed >= wanted || !copy.isPushed() || !copy.failures().isEmpty()
+        return confirmed >= wanted
+                        || !copy.isPushed()
+                        || copy.isHandedOver()
+                        || !copy.failures().isEmpty()
                 ? OptionalLong.of(confirmed)
                 : OptionalLong.empty();
     }

@@ -22,9 +22,9 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 
 /** Checks on both clusters that a handover has left nothing behind, and only then lets the applications switch. */
-record Confirmation(MoveContext move, SourceReader source) {
+record Confirmation(MoveContext move, SourceReader source, CopyBackCheck copyBack) {
     /**
-     * Empty if the source has got another topic meanwhile, which must move too. The source must have been read since the handover.
+     * Empty if the source has got another topic meanwhile, which must move too, or if a copy back has yet to answer. The source must have been read since the handover.
      *
      * @param handedOver the open topics, which are all handed over
      * @param groups those that move by themselves, and have their offsets on the target
@@ -34,12 +34,17 @@ record Confirmation(MoveContext move, SourceReader source) {
         boolean forces = move.request().has(Option.FORCE) && !fresh;
         List<String> earlier = move.finishedInScope();
         new Switch(move).adoptReceipts(source.watch()::dependentGroups);
+        Optional<List<Finding>> ofCopyBack = copyBack.failures(earlier);
+        if (ofCopyBack.isEmpty()) {
+            return Optional.empty();
+        }
         List<Finding> failures = new ArrayList<>(confirm(handedOver, groups, earlier, forces));
         if (failures.isEmpty()
                 && source.topics().stream()
                         .anyMatch(name -> move.isInScope(name) && !move.stored().knows(name))) {
             return Optional.empty();
         }
+        failures.addAll(ofCopyBack.get());
         Leftovers leftovers = new Leftovers(move, source);
         failures.addAll(leftovers.lateCommits(earlier, Set.copyOf(earlier)::contains));
         List<Finding> absent = new ArrayList<>(Leftovers.lostOnTarget(move, earlier));

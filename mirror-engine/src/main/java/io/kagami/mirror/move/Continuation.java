@@ -157,8 +157,7 @@ record Continuation(MoveContext move) {
     void prepare() {
         StoredMove stored = move.stored();
         List<String> fresh = stored.topicsIn(Stage.COPYING).stream()
-                .filter(name -> stored.resumed().containsKey(name)
-                        && stored.resumed().get(name).retention() == null)
+                .filter(stored::awaitsResumption)
                 .toList();
         if (fresh.isEmpty()) {
             return;

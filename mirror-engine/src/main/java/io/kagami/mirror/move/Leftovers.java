@@ -25,7 +25,7 @@ record Leftovers(MoveContext move, SourceReader source) {
     /** The offsets that the source has got since. In a topic that was recreated there, those are all. */
     long lateOffsets(String name, List<Long> finishedEnds) {
         if (move.stored().isCopiedBack(name)) {
-            // That copy finds the records of others.
+            // CopyBackCheck finds the records of others.
             return 0;
         }
         List<Long> ends = Side.byTopic(source.watch().ends(List.of(name))).getOrDefault(name, List.of());

@@ -30,7 +30,7 @@ final class MoveRun implements Steps<MoveState> {
         this.late = new LateRecords(move, source);
         this.copy = new Copy(move, source, late);
         this.finish = new Finish(move, source);
-        this.confirmation = new Confirmation(move, source);
+        this.confirmation = new Confirmation(move, source, new CopyBackCheck(move, source));
         this.watch = new Watch(move, source, copy);
     }
 

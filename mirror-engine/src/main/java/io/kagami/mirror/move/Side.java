@@ -103,13 +103,19 @@ final class Side implements AutoCloseable {
         return only(all, name -> isUserTopic(all.topics().get(name)));
     }
 
-    /** By topic and partition. It outwaits an election, and otherwise throws unless every leader responds. */
+    /** By topic and partition. */
     Map<String, List<Long>> offsets(ClusterMetadata metadata, OffsetQuery query) {
+        return byTopic(offsets(metadata, Offsets.leaders(metadata).keySet(), query));
+    }
+
+    /** It outwaits an election, and otherwise throws unless every leader responds. */
+    Map<TopicPartition, Long> offsets(ClusterMetadata metadata, Set<TopicPartition> partitions, OffsetQuery query) {
         Map<TopicPartition, Integer> leaders = Offsets.leaders(metadata);
+        leaders.keySet().retainAll(partitions);
         long beganMs = Pauses.nowMs();
         while (true) {
             try {
-                return byTopic(new Offsets(wire).require(leaders, query));
+                return new Offsets(wire).require(leaders, query);
             } catch (Refused e) {
                 if (Pauses.nowMs() - beganMs >= ELECTION_MS) {
                     throw e;

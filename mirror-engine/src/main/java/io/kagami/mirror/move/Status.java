@@ -140,7 +140,7 @@ final class Status {
     /**
      * It omits a topic of which a partition does not respond.
      *
-     * @param problems gets the topics whose copy is longer than its source. The node first waits a minute for the source to catch up.
+     * @param problems gets the topics whose copy is longer than its source, or has grown before it began. The node first waits a minute for the source to catch up.
      */
     private Map<String, Long> lags(List<Finding> problems) {
         List<String> names = stored.topicsIn(Stage.COPYING);
@@ -149,13 +149,15 @@ final class Status {
         Map<TopicPartition, Long> copied = new Offsets(move.target().wire()).ends(onTarget);
         ClusterMetadata onSource = move.source().existing(names);
         Map<TopicPartition, Long> starts = new Offsets(move.source().wire()).starts(onSource);
+        Map<String, List<Long>> begun = stored.fetchStarts();
         Set<String> reported = problems.stream().map(Finding::topic).collect(Collectors.toCollection(HashSet::new));
         new Offsets(move.source().wire()).ends(onSource).forEach((partition, end) -> {
-            if (copied.getOrDefault(partition, 0L) > end && reported.add(partition.topic())) {
+            long own = stored.awaitsResumption(partition.topic()) ? CopyStarts.of(begun, partition) : end;
+            if (copied.getOrDefault(partition, 0L) > own && reported.add(partition.topic())) {
                 problems.addAll(move.worded(List.of(new Finding(
                         StatusCode.PUSH_FOREIGN_WRITE.name(),
                         partition.topic(),
-                        "the target's topic ends beyond the source's, so a producer has written to the wrong cluster, or the source has lost records",
+                        "the target's topic has records that were not copied from the source, so a producer has written to the wrong cluster, or the source has lost records",
                         Fix.SAVE_AND_START_OVER))));
             }
         });

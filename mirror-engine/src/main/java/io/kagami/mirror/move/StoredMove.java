@@ -248,6 +248,11 @@ final class StoredMove {
         return resumed;
     }
 
+    /** Whether the topic is to be continued, and nothing has been written to the target for that. */
+    boolean awaitsResumption(String topic) {
+        return resumed.containsKey(topic) && resumed.get(topic).retention() == null;
+    }
+
     /** Whether either direction has the topic. */
     boolean knows(String topic) {
         return topics.containsKey(topic) || opposite.topics.containsKey(topic);

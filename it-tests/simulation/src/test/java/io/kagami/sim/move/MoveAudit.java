@@ -263,10 +263,7 @@ final class MoveAudit {
                 checkRecords(
                         topic,
                         partition,
-                        // Only the copy back can tell its own records on the old cluster from a forgotten producer's.
-                        mayWriteBack && moved.contains(topic)
-                                ? Math.min(before.ends().get(partition), partsAt(world.old, topic, partition))
-                                : before.ends().get(partition),
+                        before.ends().get(partition),
                         reports.test(StatusCode.RETENTION_GAP),
                         reports.test(Code.START_POSITION));
             }

@@ -44,6 +44,7 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code --roll-back} and {@code --two-way}. {@link MoveAudit} compares the clusters after each command, and each {@link Reader} what it gets. */
@@ -571,6 +572,91 @@ class RollbackTest {
             assertThat(world.rollBack(TOPICS, FORCE).state()).isEqualTo(Outcome.State.FAILED);
             assertThat(errors(world.rollBack(TOPICS, START_OVER, YES))).containsExactly("TARGET_TOPIC_USED");
         });
+    }
+
+    enum Follower {
+        NEVER,
+        STOPPED,
+        RUNS
+    }
+
+    /** The new cluster's applications then write more than the forgotten producer, so the old topic is not the longer one. */
+    @ParameterizedTest
+    @EnumSource
+    void aRepeatedFinishFindsAForgottenProducerDuringTheCopyBack(Follower follower) {
+        simulate(world -> {
+            copyBack(world, follower);
+            finished(world.run(FINISH));
+            new Application(world, TOPIC, false).writeForgotten(world.old);
+            useNewCluster(world);
+            world.simulated.sleep(15_000);
+
+            if (follower != Follower.STOPPED) {
+                assertThat(world.run(STATUS).errors())
+                        .extracting(Finding::fix)
+                        .containsExactly(Finding.Fix.END_COPY_BACK);
+            }
+            assertThat(errors(world.run(FINISH))).containsExactly("SOURCE_CHANGED");
+            assertThat(errors(world.run(FINISH, FORCE))).containsExactly("SOURCE_CHANGED");
+
+            assertThat(world.run(TOPICS, ABANDON, TWO_WAY, YES).state()).isEqualTo(Outcome.State.ABANDONED);
+            assertThat(errors(world.run(FINISH))).containsExactly("SOURCE_CHANGED");
+            assertThat(MoveWorld.warnings(finished(world.run(FINISH, FORCE)))).contains("SOURCE_CHANGED");
+        });
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aRepeatedFinishDoesNotWaitForTheCopyBackIfTheOldTopicIsLonger(Follower follower) {
+        simulate(world -> {
+            copyBack(world, follower);
+            SourceLog original = world.old.log(TOPIC, 0);
+            while (original.end <= world.next.log(TOPIC, 0).end) {
+                new Application(world, TOPIC, false).writeForgotten(world.old);
+            }
+
+            assertThat(errors(world.run(FINISH))).containsExactly("SOURCE_CHANGED");
+        });
+    }
+
+    @Test
+    void aRepeatedRollbackFindsAForgottenProducerDuringTheCopyForward() {
+        simulate(world -> {
+            moved(world);
+            finished(world.rollBack(TOPICS, TWO_WAY));
+            finished(world.rollBack(TOPICS));
+            new Application(world, TOPIC, false).writeForgotten(world.next);
+            IntStream.range(0, 3).forEach(any -> world.old.produce(world.old.log(TOPIC, 0)));
+
+            assertThat(errors(world.run(STATUS))).containsExactly("PUSH_FOREIGN_WRITE");
+            assertThat(errors(world.rollBack(TOPICS))).containsExactly("SOURCE_CHANGED");
+        });
+    }
+
+    @Test
+    void aRepeatedFinishFailsWhileTheCopyBackCannotConfirmItsRecords() {
+        simulate(world -> {
+            copyBack(world, Follower.STOPPED);
+            new Application(world, TOPIC, false).writeForgotten(world.old);
+            useNewCluster(world);
+            world.next.refused = Errors.KAFKA_STORAGE_ERROR;
+
+            assertThat(errors(world.run(FINISH))).containsExactly("NO_PROGRESS");
+        });
+    }
+
+    private static void copyBack(MoveWorld world, Follower follower) {
+        moved(world);
+        finished(world.run(FINISH, TWO_WAY));
+        if (follower != Follower.NEVER) {
+            world.follow();
+        }
+        useNewCluster(world);
+        world.simulated.sleep(15_000);
+        if (follower == Follower.STOPPED) {
+            world.follower.interrupt();
+            world.follower.await();
+        }
     }
 
     @ParameterizedTest

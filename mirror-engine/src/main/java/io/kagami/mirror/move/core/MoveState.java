@@ -281,7 +281,7 @@ public record MoveState(MoveRequest request, Step step, long pauseMs, Round roun
         return moved ? to(Step.CONFIRM) : keepWaiting(Users.NONE, List.of(), nowMs);
     }
 
-    /** @param ended empty if the source has got another topic meanwhile, which must move too */
+    /** @param ended empty if it needs another round */
     public MoveState afterConfirmation(Optional<End> ended, long nowMs) {
         return ended.map(result -> result.state() == State.FAILED ? fail(result) : endWith(result))
                 .orElseGet(() -> again(nowMs));
