@@ -24,6 +24,7 @@
     <module>cli</module>
     <module>it-tests</module>
     <module>it-tests/simulation</module>
+    <module>it-tests/kafka-suites</module>
     <module>.spotless.xml</module>
   </modules>
 

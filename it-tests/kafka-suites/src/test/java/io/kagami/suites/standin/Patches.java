@@ -1,0 +1,122 @@
+package io.kagami.suites.standin;
+
+import static net.bytebuddy.matcher.ElementMatchers.isDeclaredBy;
+import static net.bytebuddy.matcher.ElementMatchers.isPrimitive;
+import static net.bytebuddy.matcher.ElementMatchers.isPublic;
+import static net.bytebuddy.matcher.ElementMatchers.isStatic;
+import static net.bytebuddy.matcher.ElementMatchers.nameContains;
+import static net.bytebuddy.matcher.ElementMatchers.named;
+import static net.bytebuddy.matcher.ElementMatchers.namedOneOf;
+import static net.bytebuddy.matcher.ElementMatchers.not;
+import static net.bytebuddy.matcher.ElementMatchers.returns;
+import static net.bytebuddy.matcher.ElementMatchers.takesNoArguments;
+
+import java.util.AbstractMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.FutureTask;
+import java.util.function.UnaryOperator;
+import net.bytebuddy.agent.ByteBuddyAgent;
+import net.bytebuddy.agent.builder.AgentBuilder;
+import net.bytebuddy.description.method.MethodDescription;
+import net.bytebuddy.dynamic.DynamicType;
+import net.bytebuddy.implementation.Implementation;
+import net.bytebuddy.implementation.MethodDelegation;
+import net.bytebuddy.implementation.StubMethod;
+import net.bytebuddy.implementation.SuperMethodCall;
+import net.bytebuddy.implementation.MethodCall;
+import net.bytebuddy.implementation.bind.annotation.RuntimeType;
+import net.bytebuddy.implementation.bind.annotation.SuperCall;
+import net.bytebuddy.asm.Advice;
+import net.bytebuddy.matcher.ElementMatcher;
+import net.bytebuddy.pool.TypePool;
+
+/** All that is changed in the classes of Kafka 4.4, both for Kagami and for the control. No assertion of a test is among it. */
+public final class Patches {
+    private static final String KIT = "org.apache.kafka.common.test.";
+
+    private AgentBuilder agent = new AgentBuilder.Default()
+            .with(AgentBuilder.Listener.StreamWriting.toSystemError().withErrorsOnly());
+
+    private Patches() {}
+
+    /** Before any of those classes is loaded. */
+    public static void install() {
+        Patches patches = new Patches();
+        // All three test kits end in these two classes.
+        patches.server("kafka.server.BrokerServer");
+        patches.server("kafka.server.ControllerServer");
+        patches.replace(KIT + "SslManager", "createSslConfig", to(Patches.class, "lazily"));
+        patches.replace(KIT + "api.ClusterConfig", "clusterTypes", to(Patches.class, "oneLayout"));
+        // Kagami cannot turn them off, and the elections that these tests expect are the same with them.
+        patches.replace(
+                "org.apache.kafka.server.UncleanLeaderElectionTest",
+                "disableEligibleLeaderReplicas",
+                StubMethod.INSTANCE);
+        patches.change(
+                "org.apache.kafka.common.message.ApiMessageType",
+                type -> type.visit(Advice.to(ReleasedVersions.class).on(named("highestSupportedVersion"))));
+        patches.agent.installOn(ByteBuddyAgent.install());
+    }
+
+    /** The test kit would generate RSA keys for a plaintext cluster too. */
+    public static Map<String, Object> lazily(@SuperCall Callable<Map<String, Object>> original) {
+        FutureTask<Map<String, Object>> configs = new FutureTask<>(original);
+        return new AbstractMap<>() {
+            @Override
+            public Set<Entry<String, Object>> entrySet() {
+                configs.run();
+                return configs.resultNow().entrySet();
+            }
+        };
+    }
+
+    /** A test that Kafka runs with separate and with combined controllers runs once. Only with separate ones can it stop a broker alone. */
+    public static Set<Enum<?>> oneLayout(@SuperCall Callable<Set<Enum<?>>> original) throws Exception {
+        Set<Enum<?>> layouts = original.call();
+        return layouts.stream()
+                .filter(layout -> layout.name().equals("KRAFT"))
+                .findAny()
+                .map(Set::<Enum<?>>of)
+                .orElse(layouts);
+    }
+
+    /** The tests would send request versions that no released broker serves. */
+    static final class ReleasedVersions {
+        private ReleasedVersions() {}
+
+        @Advice.OnMethodEnter
+        @SuppressWarnings("UnusedVariable") // The assignment is inlined into the patched method.
+        static void enter(@Advice.Argument(value = 0, readOnly = false) boolean unstable) {
+            unstable = false;
+        }
+    }
+
+    private void server(String name) {
+        ElementMatcher.Junction<MethodDescription> parts = takesNoArguments()
+                .and(not(returns(isPrimitive())))
+                .and(not(returns(String.class)))
+                .and(not(nameContains("$")));
+        change(
+                name,
+                type -> type.method(isDeclaredBy(named(name))
+                                .and(isPublic())
+                                .and(not(isStatic()))
+                                .and(parts.or(namedOneOf(
+                                        "startup", "shutdown", "awaitShutdown", "isShutdown", "boundPort", "clusterId"))))
+                        .intercept(to(StandIn.class, "intercept")));
+    }
+
+    private void replace(String name, String method, Implementation body) {
+        change(name, type -> type.method(named(method)).intercept(body));
+    }
+
+    private void change(String name, UnaryOperator<DynamicType.Builder<?>> change) {
+        agent = agent.type(named(name)).transform((type, described, loader, module, domain) -> change.apply(type));
+    }
+
+    private static Implementation to(Class<?> target, String method) {
+        return MethodDelegation.withDefaultConfiguration().filter(named(method)).to(target);
+    }
+}
