@@ -25,8 +25,9 @@ import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Assumptions;
 
-/** A Prometheus server with the files of {@code docker/}, changed only in their addresses, paths and durations. */
+/** A Prometheus server. The factories give it the files of {@code docker/}, changed only in their addresses, paths and durations. */
 final class PrometheusProcess implements AutoCloseable {
+    private static final String ALERTS = "/etc/prometheus/alerts.yml";
     private static final Pattern MINUTES = Pattern.compile("(?<=for: |\\[)(\\d+)m\\b");
     private static final Pattern AGE_LIMIT = Pattern.compile("(kagami_mirror_\\w+_age_seconds\\)? > )(\\d+)");
 
@@ -46,12 +47,12 @@ final class PrometheusProcess implements AutoCloseable {
 
     /** Every alert that waits at all fires after 4 seconds. */
     static PrometheusProcess impatient(List<String> targets) throws IOException {
-        return new PrometheusProcess(targets, "2s", rules -> rules.replaceAll("for: \\d+m", "for: 4s"));
+        return shipped(targets, "2s", rules -> rules.replaceAll("for: \\d+m", "for: 4s"));
     }
 
     /** Runs ten times as fast: the scrape interval, the waits, the ranges and the limits on the ages of a mirror all shrink alike. */
     static PrometheusProcess tenfold(List<String> targets) throws IOException {
-        return new PrometheusProcess(targets, "1s", rules -> {
+        return shipped(targets, "1s", rules -> {
             String scaled = MINUTES.matcher(rules).replaceAll(minutes -> Integer.parseInt(minutes.group(1)) * 6 + "s");
             return AGE_LIMIT.matcher(scaled).replaceAll(seconds -> "$1" + Integer.parseInt(seconds.group(2)) / 10);
         });
@@ -68,19 +69,23 @@ final class PrometheusProcess implements AutoCloseable {
     }
 
     /** @param targets the metrics listeners of three nodes */
-    private PrometheusProcess(List<String> targets, String interval, UnaryOperator<String> durations)
+    private static PrometheusProcess shipped(List<String> targets, String interval, UnaryOperator<String> durations)
             throws IOException {
         Path docker = Checkout.root().resolve("docker");
-        Path dir = TestDirs.fresh("prometheus").toAbsolutePath();
-        Path rules = Files.writeString(
-                dir.resolve("alerts.yml"), durations.apply(Checkout.read(docker.resolve("alerts.yml"))));
-        String config = Checkout.read(docker.resolve("prometheus.yml"))
-                .replace("/etc/prometheus/alerts.yml", rules.toString())
-                .replace("_interval: 10s", "_interval: " + interval);
+        String config = Checkout.read(docker.resolve("prometheus.yml")).replace("_interval: 10s", "_interval: " + interval);
         for (int i = 0; i < targets.size(); i++) {
             config = config.replace("kagami" + (i + 1) + ":9464", targets.get(i));
         }
-        assertThat(config).contains(targets).contains(rules.toString());
+        assertThat(config).contains(targets);
+        return new PrometheusProcess(config, durations.apply(Checkout.read(docker.resolve("alerts.yml"))));
+    }
+
+    /** @param template a configuration that loads the alerts from {@link #ALERTS} */
+    PrometheusProcess(String template, String alerts) throws IOException {
+        assertThat(template).contains(ALERTS);
+        Path dir = TestDirs.fresh("prometheus").toAbsolutePath();
+        Path rules = Files.writeString(dir.resolve("alerts.yml"), alerts);
+        String config = template.replace(ALERTS, rules.toString());
         process = new ProcessBuilder(
                         "prometheus",
                         "--config.file=" + Files.writeString(dir.resolve("prometheus.yml"), config),
