@@ -72,7 +72,8 @@ final class PrometheusProcess implements AutoCloseable {
     private static PrometheusProcess shipped(List<String> targets, String interval, UnaryOperator<String> durations)
             throws IOException {
         Path docker = Checkout.root().resolve("docker");
-        String config = Checkout.read(docker.resolve("prometheus.yml")).replace("_interval: 10s", "_interval: " + interval);
+        String config =
+                Checkout.read(docker.resolve("prometheus.yml")).replace("_interval: 10s", "_interval: " + interval);
         for (int i = 0; i < targets.size(); i++) {
             config = config.replace("kagami" + (i + 1) + ":9464", targets.get(i));
         }

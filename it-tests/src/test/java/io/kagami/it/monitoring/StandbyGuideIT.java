@@ -83,7 +83,8 @@ class StandbyGuideIT {
         }
         CertificateAuthority ca = new CertificateAuthority(dir.resolve("stores"), "company-ca");
         Files.writeString(home.resolve("server-ca.pem"), ca.root().certificatePem());
-        Map<String, String> store = ca.issue("server", host(1), host(2), host(3)).keyStore("PEM");
+        Map<String, String> store =
+                ca.issue("server", host(1), host(2), host(3)).keyStore("PEM");
         Files.copy(Path.of(store.get("ssl.keystore.location")), etc(1).resolve("server.pem"));
         s3 = S3Server.s3Proxy("standby-guide-s3");
         startSource();
@@ -112,11 +113,13 @@ class StandbyGuideIT {
         follow(PAGE, 6);
 
         String check = blocks(PAGE, 8).getFirst().group(3);
-        Eventually.succeeds(PATIENCE, () -> assertThat(shell(check))
-                .contains("Mirror prod is ready for failover", "1 proven")
-                .doesNotContainIgnoringCase("warning"));
-        Eventually.succeeds(PATIENCE, () -> shell("kagami bucket verify --config " + serverFile(1)));
-        assertThat(shell("kagami mirrors check prod --as billing.properties")).contains("billing");
+        Eventually.succeeds(
+                PATIENCE,
+                () -> assertThat(shell(check))
+                        .contains("Mirror prod is ready for failover", "1 proven")
+                        .doesNotContainIgnoringCase("warning"));
+        Eventually.succeeds(PATIENCE, () -> shell("kagami bucket verify --config /etc/kagami/kagami.properties"));
+        assertThat(shell("kagami mirrors check prod --as billing.properties")).contains("Logins: 1 proven, 0 unproven");
         assertThat(Canary.findIn(printed.toString())).isEmpty();
         for (int node : NODES) {
             assertThat(Canary.findIn(log(node))).isEmpty();
@@ -163,18 +166,21 @@ class StandbyGuideIT {
         assertThat(blocks).hasSize(2);
         shell(blocks.getFirst().group(3));
         String edited = Checkout.read(serverFile(1))
-                .replace("s3://BUCKET/", "s3://backups/")
+                .replace("s3://<BUCKET>/", "s3://backups/")
                 .replace("#bucket.endpoint=https://s3.example.com", "bucket.endpoint=" + endpoint);
         assertThat(edited.lines()).contains("bucket.endpoint=" + endpoint);
         for (int node : NODES) {
             if (node != 1) {
-                Cli.run("cp", List.of("-a", etc(1) + "/.", etc(node).toString())).ok();
+                Cli.run("cp", List.of("-a", etc(1) + "/.", etc(node).toString()))
+                        .ok();
             }
             Files.writeString(serverFile(node), onMachine(node, edited.replace("node.id=1", "node.id=" + node)));
         }
         for (int node : NODES) {
             ProcessBuilder builder = new ProcessBuilder(
-                            "sh", "-c", "exec " + onMachine(node, blocks.getLast().group(3)))
+                            "sh",
+                            "-c",
+                            "exec " + onMachine(node, blocks.getLast().group(3)))
                     .directory(machine(node).toFile())
                     .redirectErrorStream(true)
                     .redirectOutput(log(node).toFile());
@@ -182,15 +188,19 @@ class StandbyGuideIT {
             servers.add(builder.start());
         }
         Eventually.within(PATIENCE)
-                .failFast("a node has exited; see " + dir, () -> !servers.stream().allMatch(Process::isAlive))
-                .until(() -> NODES.stream().allMatch(node -> Checkout.read(log(node)).contains(" ready: ")));
+                .failFast(
+                        "a node has exited; see " + dir, () -> !servers.stream().allMatch(Process::isAlive))
+                .until(() ->
+                        NODES.stream().allMatch(node -> Checkout.read(log(node)).contains(" ready: ")));
     }
 
     private void assertMonitored() throws IOException {
         PrometheusProcess.assumeInstalled("the Prometheus configuration of " + PAGE);
-        String config = onMachine(1, blocks(PAGE, 7).getFirst().group(3)).replaceAll("kagami-\\d\\.example\\.com", "127.0.0.1");
+        String config =
+                onMachine(1, blocks(PAGE, 7).getFirst().group(3)).replaceAll("kagami-\\d\\.example\\.com", "127.0.0.1");
         String alerts = Checkout.read(Checkout.distribution().resolve("docker/alerts.yml"));
-        try (PrometheusProcess prometheus = new PrometheusProcess("global: {evaluation_interval: 2s}\n" + config, alerts)) {
+        try (PrometheusProcess prometheus =
+                new PrometheusProcess("global: {evaluation_interval: 2s}\n" + config, alerts)) {
             Eventually.succeeds(PATIENCE, () -> {
                 assertThat(prometheus.query("up{job='kagami'}")).containsExactly(1.0, 1.0, 1.0);
                 assertThat(prometheus.labels("{mirror='prod'}", "job")).contains("kagami");
@@ -206,7 +216,10 @@ class StandbyGuideIT {
         for (MatchResult block : blocks(page, step)) {
             if (block.group(2).equals("sh")) {
                 shell(block.group(3));
-                block.group(3).lines().filter(line -> line.startsWith("export ")).forEach(exports::add);
+                block.group(3)
+                        .lines()
+                        .filter(line -> line.startsWith("export "))
+                        .forEach(exports::add);
             } else {
                 assertThat(block.group(1)).as("the file of %s", block.group()).isNotNull();
                 Files.writeString(home.resolve(onMachine(1, block.group(1))), onMachine(1, block.group(3)));
@@ -215,7 +228,8 @@ class StandbyGuideIT {
     }
 
     private static List<MatchResult> blocks(String page, int step) {
-        List<MatchResult> blocks = Stream.of(Checkout.read(Checkout.root().resolve(page)).split("(?m)^## "))
+        List<MatchResult> blocks = Stream.of(
+                        Checkout.read(Checkout.root().resolve(page)).split("(?m)^## "))
                 .filter(section -> section.startsWith(step + ". "))
                 .flatMap(section -> BLOCK.matcher(section).results())
                 .toList();
@@ -225,7 +239,8 @@ class StandbyGuideIT {
 
     private String shell(String commands) {
         String script = "cd \"$0\"\n" + String.join("\n", exports) + "\n" + onMachine(1, commands);
-        Cli.Result result = Cli.run("sh", List.of("-ec", script, home.toString()), environment(1), PATIENCE.toSeconds());
+        Cli.Result result =
+                Cli.run("sh", List.of("-ec", script, home.toString()), environment(1), PATIENCE.toSeconds());
         String output = result.out() + result.err();
         Announce.say(commands.strip() + "\n" + output);
         printed.append(output);
@@ -235,10 +250,14 @@ class StandbyGuideIT {
 
     private Map<String, String> environment(int node) {
         return Map.of(
-                "PATH", home + ":" + Checkout.distribution().resolve("bin") + ":" + System.getenv("PATH"),
-                "KAGAMI_JVM_OPTS", "-Djdk.net.hosts.file=" + machine(node).resolve("hosts"),
-                "ADMIN_PASSWORD", Canary.password("kagami-admin"),
-                "MIRROR_PASSWORD", Canary.password("kagami"));
+                "PATH",
+                home + ":" + Checkout.distribution().resolve("bin") + ":" + System.getenv("PATH"),
+                "KAGAMI_JVM_OPTS",
+                "-Djdk.net.hosts.file=" + machine(node).resolve("hosts"),
+                "ADMIN_PASSWORD",
+                Canary.password("kagami-admin"),
+                "MIRROR_PASSWORD",
+                Canary.password("kagami"));
     }
 
     private String onMachine(int node, String text) {
@@ -251,7 +270,9 @@ class StandbyGuideIT {
                 .replace("/etc/kagami", etc(node).toString())
                 .replace("/var/lib/kagami", machine(node).toString())
                 .replace("/opt/kagami", Checkout.distribution().toString())
-                .replace("/var/lib/kafka", source.process().dataOf(1).toAbsolutePath().toString())
+                .replace(
+                        "/var/lib/kafka",
+                        source.process().dataOf(1).toAbsolutePath().toString())
                 .replace("prod-kafka:9093", source.endpoint("SASL_SSL").address())
                 .replace("ACCESS_KEY", S3Server.ACCESS_KEY)
                 .replace("SECRET_KEY", S3Server.SECRET_KEY);
