@@ -198,7 +198,7 @@ class StandbyGuideIT {
         PrometheusProcess.assumeInstalled("the Prometheus configuration of " + PAGE);
         String config =
                 onMachine(1, blocks(PAGE, 7).getFirst().group(3)).replaceAll("kagami-\\d\\.example\\.com", "127.0.0.1");
-        String alerts = Checkout.read(Checkout.distribution().resolve("docker/alerts.yml"));
+        String alerts = Checkout.read(Checkout.root().resolve("docker/alerts.yml"));
         try (PrometheusProcess prometheus =
                 new PrometheusProcess("global: {evaluation_interval: 2s}\n" + config, alerts)) {
             Eventually.succeeds(PATIENCE, () -> {
