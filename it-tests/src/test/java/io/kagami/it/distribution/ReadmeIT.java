@@ -62,7 +62,7 @@ class ReadmeIT {
             assertThat(ran).isGreaterThanOrEqualTo(4);
             assertThat(kagami.states("prod")).containsEntry("orders-0", "STOPPED");
             kagami.sigterm();
-            adopt(commands("docs/mirror/failback-to-kagami.md"), kagami);
+            adopt(commands("docs/mirror/failback.md"), kagami);
         }
     }
 

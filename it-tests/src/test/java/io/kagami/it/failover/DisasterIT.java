@@ -142,7 +142,7 @@ class DisasterIT {
 
     /** A line of the disaster recovery guide, run as it is there but for the names in pairs that follow. */
     private static Cli.Result step(String line, KagamiProcess at, String... real) {
-        assertThat(Stream.of("docs/mirror/failover-runbook.md", "docs/mirror/failback-to-kagami.md")
+        assertThat(Stream.of("docs/mirror/failover-runbook.md", "docs/mirror/failback.md")
                         .flatMap(page -> new Guide(page).commands().stream()))
                 .as("the disaster recovery guide")
                 .contains(line);
@@ -310,13 +310,13 @@ class DisasterIT {
         try (KagamiProcess old = KagamiProcess.stopped("disaster-old", Map.of("cluster.id", oldCluster))) {
             Path theirs = Checkout.scratch().resolve("source-disaster");
             step(
-                            "kagami storage adopt /var/lib/kafka --config kagami.properties --old-config server.properties --yes",
+                            "kagami storage adopt /var/lib/kafka --config kagami.properties --old-config /etc/kafka/server.properties --yes",
                             null,
                             "/var/lib/kafka",
                             theirs.resolve("data1").toString(),
                             "kagami.properties",
                             old.configFile().toString(),
-                            "server.properties",
+                            "/etc/kafka/server.properties",
                             theirs.resolve("node1.properties").toString())
                     .ok();
             old.start();

@@ -48,7 +48,7 @@ import org.junit.jupiter.api.Test;
 class SecuredClusterGuidesIT {
     private static final String MIGRATION = "docs/mirror/migrate.md";
     private static final String DISASTER = "docs/mirror/failover-runbook.md";
-    private static final String FAILBACK = "docs/mirror/failback-to-kagami.md";
+    private static final String FAILBACK = "docs/mirror/failback.md";
     private static final String ORDERS = "orders";
     private static final String INVOICES = "invoices";
     private static final int PARTITIONS = 3;
