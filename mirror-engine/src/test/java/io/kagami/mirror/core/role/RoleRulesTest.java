@@ -34,7 +34,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class RoleRulesTest {
-    private static final Path MANUAL = Path.of("..", "docs", "reference", "states.md");
+    private static final Path TABLE = Path.of("src", "test", "resources", "role-rules.md");
     private static final String HEADER = "| Role | Runs | Changes nothing | Needs `--force` | Is refused |";
     private static final String MIRROR = "m";
     private static final Stop STOP = new Stop(MIRROR, false, false, false, Set.of());
@@ -43,7 +43,7 @@ class RoleRulesTest {
         return new Mirrored(MIRROR, paused, refill, trigger, Set.of());
     }
 
-    /** By their names in the manual. */
+    /** By their names in the table. */
     private static Map<String, TopicRole> roles() {
         Mirrored plain = mirrored(false, Refill.NONE, Trigger.NONE);
         Map<String, TopicRole> roles = new LinkedHashMap<>();
@@ -74,17 +74,16 @@ class RoleRulesTest {
 
     /** {@code -Dkagami.docs.update} rewrites the table. */
     @Test
-    void theManualHasEveryCommandInEveryRole() throws IOException {
+    void theTableHasEveryCommandInEveryRole() throws IOException {
         List<String> table = new ArrayList<>(List.of(HEADER, "|---|---|---|---|---|"));
         roles().forEach((name, role) -> table.add(row(name, role)));
-        List<String> page = new ArrayList<>(Files.readAllLines(MANUAL));
+        List<String> page = new ArrayList<>(Files.readAllLines(TABLE));
         int from = page.indexOf(HEADER);
-        List<String> written =
-                page.subList(from, from + page.subList(from, page.size()).indexOf(""));
+        List<String> written = page.subList(from, page.size());
         if (Boolean.getBoolean("kagami.docs.update")) {
             written.clear();
             written.addAll(table);
-            Files.write(MANUAL, page);
+            Files.write(TABLE, page);
         }
         assertThat(written).containsExactlyElementsOf(table);
     }
