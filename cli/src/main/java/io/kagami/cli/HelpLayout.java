@@ -53,7 +53,7 @@ final class HelpLayout {
     /** Actions are an argument group, which picocli would otherwise print last. */
     private static String actionsAndOptions(Help help) {
         List<OptionSpec> options = help.commandSpec().options().stream()
-                .filter(option -> option.group() == null)
+                .filter(option -> option.group() == null && !option.hidden())
                 .toList();
         return help.optionListGroupSections()
                 + help.createHeading("%nOptions:%n")

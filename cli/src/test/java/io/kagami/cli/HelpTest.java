@@ -119,6 +119,18 @@ class HelpTest {
     }
 
     @Test
+    void theHelpOfTheServerHidesTheOptionOfTheImage() {
+        assertThat(help("kagami server")).contains("--override").doesNotContain("--image-root");
+    }
+
+    /** The backup is the bucket's. What a truncation saves is kept on the cluster. */
+    @ParameterizedTest
+    @ValueSource(strings = {"mirrors start", "mirrors restore", "mirrors salvage", "salvage list", "salvage produce"})
+    void savedRecordsAreNotCalledABackup(String command) {
+        assertThat(help("kagami " + command)).doesNotContainPattern("(?i)\\bback(s|ed)?\\s*up");
+    }
+
+    @Test
     void theExamplesInTheReferenceAreValid() throws IOException {
         assertThat(Files.readAllLines(REFERENCE))
                 .filteredOn(line -> line.startsWith("kagami "))

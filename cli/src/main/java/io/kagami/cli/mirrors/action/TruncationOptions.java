@@ -9,7 +9,7 @@ public final class TruncationOptions {
     @Option(
             names = "--truncate-local",
             description =
-                    "Truncate destination records that the source lacks. They are backed up by default; see 'kagami salvage'.")
+                    "Truncate destination records that the source lacks. They are saved by default; see 'kagami salvage'.")
     private boolean truncateLocal;
 
     @Option(

@@ -16,7 +16,7 @@ import picocli.CommandLine.Option;
         customSynopsis = "kagami mirrors restore NAME --topics TOPICS [OPTIONS]",
         description = {
             "Return to mirroring after a drill or a false alarm.",
-            "Backs up and truncates what was written to the destination, resets group offsets and configs to the source's, and mirrors again.",
+            "Saves and truncates what was written to the destination, resets group offsets and configs to the source's, and mirrors again.",
             "'all' and patterns leave out a topic that failed over more than a day ago and has taken writes."
         },
         footer = {
