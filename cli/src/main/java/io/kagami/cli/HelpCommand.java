@@ -27,7 +27,7 @@ import picocli.CommandLine.Spec;
 final class HelpCommand implements Runnable {
     private static final int SUGGESTIONS_MAX = 5;
     private static final String KINDS =
-            " The kinds of findings are in docs/reference/status-codes.md, and those of ledger entries in docs/reference/ledger.md.";
+            " The kinds of findings are in docs/reference/cli.md, and those of ledger entries in docs/reference/ledger.md.";
 
     private final Screen screen;
 

@@ -10,11 +10,9 @@ import java.io.Writer;
 import java.lang.reflect.Field;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Predicate;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -26,11 +24,26 @@ import picocli.CommandLine.Model.OptionSpec;
 /** Keeps the tables of the CLI reference equal to the help texts. {@code -Dkagami.docs.update=true} rewrites them. */
 class OptionTablesTest {
     private static final Path PAGE = Path.of("../docs/reference/cli.md");
-    private static final Pattern TABLE = Pattern.compile("(<!-- (options|commands): ([a-z -]+) -->\n)(?:\\|.*\n)*+");
-    private static final Pattern CODE =
-            Pattern.compile("--[a-z-]+|\\b[a-z]{2,}(?:\\.[a-z]+)+\\b|KAGAMI_\\w+|\\*|/dev/\\w+|\\w=\\[.*?]");
-    private static final Pattern DATA_LOSS =
-            Pattern.compile("May delete data\\.|The records that it lacks are lost\\.");
+    private static final Pattern TABLE = Pattern.compile("(<!-- (options|commands): ([a-z, ]+) -->\n)(?:\\|.*\n)*+");
+    private static final Pattern CODE = Pattern.compile("--[a-z-]+|\\b[a-z]{2,}(?:\\.[a-z]+)+\\b|KAGAMI_\\w+");
+
+    /** The options that the text above a command's table names once for all its subcommands. */
+    private static final Map<String, Set<String>> COMMON = Map.of(
+            "mirrors",
+            Set.of("--verbose", "--topics", "--exclude"),
+            "bucket",
+            Set.of(
+                    "--config",
+                    "--override",
+                    "--url",
+                    "--endpoint",
+                    "--region",
+                    "--path-style",
+                    "--credentials",
+                    "--encryption",
+                    "--kms-key-id",
+                    "--cluster",
+                    "--versions"));
 
     private final PrintWriter discarded = new PrintWriter(Writer.nullWriter());
     private final CommandLine root =
@@ -40,7 +53,7 @@ class OptionTablesTest {
     void theTablesShowTheHelpTexts() throws IOException {
         String current = TABLE.matcher(Files.readString(PAGE))
                 .replaceAll(found -> Matcher.quoteReplacement(found.group(1)
-                        + (found.group(2).equals("options") ? table(found.group(3)) : commandTable(found.group(3)))));
+                        + (found.group(2).equals("options") ? connectionTable() : commandTable(found.group(3)))));
         if (Boolean.getBoolean("kagami.docs.update")) {
             Files.writeString(PAGE, current);
         }
@@ -55,33 +68,43 @@ class OptionTablesTest {
                 .doesNotContainPattern("(?im)^\\|[^|]*option \\|");
     }
 
-    /** @param name of a command, or "connection" for the options that the other tables leave out */
-    private String table(String name) {
-        if (name.equals("connection")) {
-            return table(List.of(command("topics list")), OptionTablesTest::isShared);
-        }
-        CommandLine command = command(name);
-        return table(
-                command.getSubcommands().isEmpty()
-                        ? List.of(command)
-                        : List.copyOf(command.getSubcommands().values()),
-                option -> !isShared(option));
+    private String connectionTable() {
+        return options(root.getSubcommands().get("topics").getSubcommands().get("list"))
+                .filter(OptionTablesTest::isShared)
+                .map(option -> "| " + label(option) + " | " + prose(String.join(" ", option.description())) + " |\n")
+                .collect(Collectors.joining("", "| Option | Description |\n|---|---|\n", ""));
     }
 
-    private String commandTable(String name) {
-        return command(name).getSubcommands().values().stream()
-                .map(command -> "| " + name(command) + " | "
-                        + command.getCommandSpec().usageMessage().description()[0] + " |\n")
-                .collect(Collectors.joining("", "| Command | Description |\n|---|---|\n", ""));
+    /** @param names of top-level commands; the rows of a single one leave its name out */
+    private String commandTable(String names) {
+        List<String> parents = List.of(names.split(", "));
+        assertThat(root.getSubcommands().keySet()).containsAll(parents);
+        StringBuilder text = new StringBuilder("| Command | Description | Options |\n|---|---|---|\n");
+        for (String name : parents) {
+            CommandLine parent = root.getSubcommands().get(name);
+            Set<String> common = COMMON.getOrDefault(name, Set.of());
+            if (parent.getSubcommands().isEmpty()) {
+                text.append(row(name, parent, common));
+            }
+            String prefix = parents.size() == 1 ? "" : name + " ";
+            parent.getSubcommands().forEach((child, command) -> text.append(row(prefix + child, command, common)));
+        }
+        return text.toString();
     }
 
-    private CommandLine command(String name) {
-        CommandLine command = root;
-        for (String word : name.split(" ", -1)) {
-            assertThat(command.getSubcommands()).as(name).containsKey(word);
-            command = command.getSubcommands().get(word);
-        }
-        return command;
+    private static String row(String name, CommandLine command, Set<String> common) {
+        String options = options(command)
+                .filter(option -> !isShared(option) && !common.contains(option.longestName()))
+                .flatMap(option -> Stream.of(option.names()))
+                .map(option -> "`" + option + "`")
+                .collect(Collectors.joining(", "));
+        return "| `" + name + "` | "
+                + prose(command.getCommandSpec().usageMessage().description()[0]) + " | " + options + " |\n";
+    }
+
+    private static Stream<OptionSpec> options(CommandLine command) {
+        return command.getCommandSpec().options().stream()
+                .filter(option -> !option.hidden() && !option.usageHelp() && !option.versionHelp());
     }
 
     private static boolean isShared(OptionSpec option) {
@@ -89,54 +112,12 @@ class OptionTablesTest {
                 || (option.userObject() instanceof Field field && field.getDeclaringClass() == ConnectionOptions.class);
     }
 
-    /** An option has one row for each of its descriptions, with the commands that share it. */
-    private static String table(List<CommandLine> commands, Predicate<OptionSpec> wanted) {
-        Map<String, Map<String, List<String>>> rows = new LinkedHashMap<>();
-        for (CommandLine command : commands) {
-            command.getCommandSpec().options().stream()
-                    .filter(option -> !option.hidden() && !option.usageHelp() && !option.versionHelp())
-                    .filter(wanted)
-                    .forEach(option -> rows.computeIfAbsent(label(option), key -> new LinkedHashMap<>())
-                            .computeIfAbsent(description(option), key -> new ArrayList<>())
-                            .add(name(command)));
-        }
-        boolean differ = rows.values().stream()
-                .flatMap(row -> row.values().stream())
-                .anyMatch(names -> names.size() < commands.size());
-        StringBuilder text = new StringBuilder(
-                differ ? "| Option | With | Description |\n|---|---|---|\n" : "| Option | Description |\n|---|---|\n");
-        rows.forEach((label, row) -> row.forEach((description, names) -> {
-            String with = with(commands, names);
-            text.append("| " + label + " | " + (differ ? with + " | " : "") + description + " |\n");
-        }));
-        return text.toString();
-    }
-
-    private static String with(List<CommandLine> commands, List<String> names) {
-        List<String> others = commands.stream()
-                .map(OptionTablesTest::name)
-                .filter(name -> !names.contains(name))
-                .toList();
-        if (others.isEmpty()) {
-            return "all";
-        }
-        return others.size() < names.size() ? "all but " + String.join(", ", others) : String.join(", ", names);
-    }
-
-    private static String name(CommandLine command) {
-        return "`" + command.getCommandName() + "`";
-    }
-
     private static String label(OptionSpec option) {
         String value = option.paramLabel() + (option.splitRegex().isEmpty() ? "" : ",...");
-        String suffix =
-                option.typeInfo().isBoolean() ? "" : option.arity().min() == 0 ? " [" + value + "]" : " " + value;
-        return Stream.of(option.names()).map(name -> "`" + name + suffix + "`").collect(Collectors.joining(", "));
+        return "`" + option.longestName() + (option.typeInfo().isBoolean() ? "" : " " + value) + "`";
     }
 
-    private static String description(OptionSpec option) {
-        String text = CODE.matcher(String.join(" ", option.description())).replaceAll("`$0`");
-        return DATA_LOSS.matcher(text).replaceAll("**$0**").replace("|", "\\|")
-                + (option.required() ? " Required." : "");
+    private static String prose(String help) {
+        return CODE.matcher(help).replaceAll("`$0`").replace("|", "\\|");
     }
 }

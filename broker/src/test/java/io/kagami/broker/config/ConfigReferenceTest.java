@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -36,18 +37,22 @@ class ConfigReferenceTest {
         assertThat(Stream.of(BrokerKey.byKey().keySet(), TopicConfigs.names(), MirrorKey.allNames())
                         .flatMap(Collection::stream))
                 .isNotEmpty()
-                .allMatch(key -> page.contains("| `" + key + "` |"));
+                .allMatch(key -> page.contains("| `" + key + "` |")
+                        || page.contains("\n" + key + "=")
+                        || page.contains("\n" + key + "\n"));
     }
 
     @Test
     void thePageShowsEachBrokerDefaultAndWhetherTheKeyIsDynamic() throws IOException {
         List<String> lines = Files.readAllLines(PAGE);
         for (BrokerKey key : BrokerKey.values()) {
-            assertThat(lines)
-                    .as(key.key())
-                    .anyMatch(line -> line.startsWith("| `" + key.key() + "` |")
-                            && line.contains(key.defaultValue())
-                            && line.contains(key.dynamic() ? "| yes |" : "| no |"));
+            String name = "`" + key.key() + "` |";
+            String fallback = key.defaultValue().isEmpty() ? " |" : "`" + key.defaultValue() + "` |";
+            Predicate<String> ownRow = line ->
+                    line.startsWith("| " + name + " " + fallback) && line.endsWith("*Dynamic.* |") == key.dynamic();
+            Predicate<String> rowOfTopic = line -> key.dynamic() && line.contains("| " + fallback + " " + name);
+            Predicate<String> property = line -> !key.dynamic() && line.equals(key.key() + "=" + key.defaultValue());
+            assertThat(lines).as(key.key()).anyMatch(ownRow.or(rowOfTopic).or(property));
         }
     }
 }

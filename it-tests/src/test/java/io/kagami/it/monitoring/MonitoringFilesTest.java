@@ -11,12 +11,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Properties;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The metric catalogue agrees with the sources, the manual, the alert rules and the dashboard. */
 class MonitoringFilesTest {
+    private static final String FURTHER = "## Further metrics";
+
     private static List<String> matches(String text, String pattern) {
         return Pattern.compile(pattern)
                 .matcher(text)
@@ -29,7 +32,7 @@ class MonitoringFilesTest {
         return Checkout.read(Checkout.root().resolve(file));
     }
 
-    /** The page keeps its order and labels. A new metric follows the one that precedes it in the catalogue. */
+    /** The page keeps its order and labels. A new metric gets a row after the one that precedes it in the catalogue, unless the last section names it. */
     @Test
     void theMetricsPageIsCurrent() throws IOException {
         String catalogue = read("broker/src/main/resources/io/kagami/broker/monitoring/metrics/metric-help.properties");
@@ -41,7 +44,9 @@ class MonitoringFilesTest {
             List<String> listed = new ArrayList<>(
                     lines.stream().map(MonitoringFilesTest::metricOf).toList());
             int previous = lines.indexOf("|---|---|");
-            for (String name : matches(catalogue, "(?m)^(kagami_\\w+)=")) {
+            List<String> explained = new ArrayList<>(matches(catalogue, "(?m)^(kagami_\\w+)="));
+            explained.removeAll(furtherMetrics(page));
+            for (String name : explained) {
                 if (!listed.contains(name)) {
                     listed.add(previous + 1, name);
                     lines.add(previous + 1, "| `" + name + "` | |");
@@ -59,9 +64,15 @@ class MonitoringFilesTest {
         return String.join("", matches(line, "^\\| `(kagami_\\w+)"));
     }
 
+    /** Those that the page only names. */
+    private static List<String> furtherMetrics(String page) {
+        return matches(page.substring(page.indexOf(FURTHER)), "`(kagami_\\w+)");
+    }
+
     @Test
     void theManualListsEveryMetricOnce() {
-        assertThat(matches(read("docs/reference/metrics.md"), "(?m)^\\| `(kagami_\\w+)"))
+        String page = read("docs/reference/metrics.md");
+        assertThat(Stream.concat(matches(page, "(?m)^\\| `(kagami_\\w+)").stream(), furtherMetrics(page).stream()))
                 .containsExactlyInAnyOrderElementsOf(MetricCatalogue.names());
     }
 

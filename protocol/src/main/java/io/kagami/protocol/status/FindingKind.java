@@ -5,7 +5,7 @@ import io.kagami.protocol.MirrorMessages.Severity;
 
 /**
  * The subjects of the findings of a plan, a check, a verification or a scrub. Their names are published. A finding carries the name, so that the
- * kinds of a later release pass through nodes and the CLI unchanged. The reference is generated from the comments of the constants.
+ * kinds of a later release pass through nodes and the CLI unchanged.
  */
 public enum FindingKind {
     /** The ACLs that the sync would create or has created. */

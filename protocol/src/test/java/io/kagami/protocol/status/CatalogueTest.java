@@ -5,16 +5,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Checks the catalogue against the manual, and its advice. */
 class CatalogueTest {
 
-    private static final Pattern COMMENTED_KIND = Pattern.compile("/\\*\\* (.+) \\*/\\s+([A-Z_]+)[,;]");
+    private static final String KINDS_MARK = "<!-- finding kinds -->";
     private static final Pattern REMOVAL = Pattern.compile(
             "(?i)--(truncate-local|from-scratch|recopy|recreate|accept-config)|mirrors restore|policy=(continue|quarantine)"
                     + "|(^|[.,;] |or |then |and |otherwise )(delete|truncate|restore|discard) ");
@@ -44,23 +46,19 @@ class CatalogueTest {
                 + (code.remedy() == null ? "" : code.remedy().template());
     }
 
-    /** With {@code -Dkagami.docs.update=true} it rewrites the table first. */
+    /** With {@code -Dkagami.docs.update=true} it rewrites the list first. */
     @Test
     void theManualListsEveryFindingKind() throws IOException {
-        Path page = Path.of("../docs/reference/status-codes.md");
-        List<String> rows = COMMENTED_KIND
-                .matcher(Files.readString(Path.of("src/main/java/io/kagami/protocol/status/FindingKind.java")))
-                .results()
-                .map(kind -> "| `" + kind.group(2) + "` | " + kind.group(1) + " |")
-                .toList();
-        List<String> current = Stream.concat(
-                        Files.readAllLines(page).stream().takeWhile(line -> !line.startsWith("| `")), rows.stream())
-                .toList();
+        Path page = Path.of("../docs/reference/cli.md");
+        List<String> current = new ArrayList<>(Files.readAllLines(page));
+        assertThat(current).containsOnlyOnce(KINDS_MARK);
+        current.set(
+                current.indexOf(KINDS_MARK) + 1,
+                Stream.of(FindingKind.values()).map(kind -> "`" + kind + "`").collect(Collectors.joining(", ")));
         if (Boolean.getBoolean("kagami.docs.update")) {
             Files.write(page, current);
         }
 
-        assertThat(rows).hasSameSizeAs(FindingKind.values());
         assertThat(Files.readAllLines(page))
                 .as("regenerate with -Dkagami.docs.update=true")
                 .isEqualTo(current);
