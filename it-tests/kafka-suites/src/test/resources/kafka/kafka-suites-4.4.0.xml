@@ -37,5 +37,34 @@
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><version>5.14.4</version></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter-api</artifactId><version>5.14.4</version></dependency>
     <dependency><groupId>org.junit.platform</groupId><artifactId>junit-platform-launcher</artifactId><version>1.14.4</version></dependency>
+    <!-- The tests' Kerberos server. api-all has the LDAP schema, which must be on the class path only once. -->
+    <dependency>
+      <groupId>org.apache.directory.api</groupId><artifactId>api-all</artifactId><version>1.0.2</version>
+      <exclusions><exclusion><groupId>org.apache.directory.api</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.directory.server</groupId><artifactId>apacheds-protocol-kerberos</artifactId><version>2.0.0-M24</version>
+      <exclusions><exclusion><groupId>org.apache.directory.api</groupId><artifactId>*</artifactId></exclusion><exclusion><groupId>org.bouncycastle</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.directory.server</groupId><artifactId>apacheds-interceptor-kerberos</artifactId><version>2.0.0-M24</version>
+      <exclusions><exclusion><groupId>org.apache.directory.api</groupId><artifactId>*</artifactId></exclusion><exclusion><groupId>org.bouncycastle</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.directory.server</groupId><artifactId>apacheds-core</artifactId><version>2.0.0-M24</version>
+      <exclusions><exclusion><groupId>org.apache.directory.api</groupId><artifactId>*</artifactId></exclusion><exclusion><groupId>org.bouncycastle</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.directory.server</groupId><artifactId>apacheds-protocol-shared</artifactId><version>2.0.0-M24</version>
+      <exclusions><exclusion><groupId>org.apache.directory.api</groupId><artifactId>*</artifactId></exclusion><exclusion><groupId>org.bouncycastle</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.directory.server</groupId><artifactId>apacheds-ldif-partition</artifactId><version>2.0.0-M24</version>
+      <exclusions><exclusion><groupId>org.apache.directory.api</groupId><artifactId>*</artifactId></exclusion><exclusion><groupId>org.bouncycastle</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.directory.server</groupId><artifactId>apacheds-jdbm-partition</artifactId><version>2.0.0-M24</version>
+      <exclusions><exclusion><groupId>org.apache.directory.api</groupId><artifactId>*</artifactId></exclusion><exclusion><groupId>org.bouncycastle</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
   </dependencies>
 </project>

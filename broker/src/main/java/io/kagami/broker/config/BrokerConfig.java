@@ -1,5 +1,6 @@
 package io.kagami.broker.config;
 
+import org.apache.kafka.common.GroupType;
 import io.kagami.broker.core.group.ConsumerLimits;
 import java.nio.file.Path;
 import java.util.List;
@@ -97,6 +98,7 @@ public record BrokerConfig(
             long offsetsRetentionMs,
             long offsetsRetentionEveryMs,
             ConsumerLimits consumers,
+            Set<GroupType> protocols,
             long stateBytesMax) {}
 
     /**

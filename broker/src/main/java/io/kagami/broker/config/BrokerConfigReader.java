@@ -1,5 +1,7 @@
 package io.kagami.broker.config;
 
+import java.util.Locale;
+import org.apache.kafka.common.GroupType;
 import io.kagami.broker.config.BrokerConfig.Cleaning;
 import io.kagami.broker.config.BrokerConfig.Connections;
 import io.kagami.broker.config.BrokerConfig.Groups;
@@ -288,7 +290,17 @@ public final class BrokerConfigReader {
                 TimeUnit.MINUTES.toMillis(integer(BrokerKey.OFFSETS_RETENTION)),
                 longNumber(BrokerKey.OFFSETS_RETENTION_CHECK),
                 consumers(),
+                groupProtocols(),
                 longNumber(BrokerKey.COORDINATOR_STATE));
+    }
+
+    private Set<GroupType> groupProtocols() {
+        GroupType[] known = {GroupType.CLASSIC, GroupType.CONSUMER, GroupType.SHARE, GroupType.STREAMS};
+        List<GroupType> protocols = words(BrokerKey.GROUP_PROTOCOLS, known, type -> type.name().toLowerCase(Locale.ROOT));
+        if (!protocols.contains(GroupType.CLASSIC)) {
+            throw fault(BrokerKey.GROUP_PROTOCOLS, "must include classic");
+        }
+        return Set.copyOf(protocols);
     }
 
     private ConsumerLimits consumers() {

@@ -598,6 +598,12 @@ public enum BrokerKey {
             any(ConfigDef.Type.LIST),
             Update.READ_ONLY,
             "Server-side assignors that members may request. The first is the default."),
+    GROUP_PROTOCOLS(
+            "group.coordinator.rebalance.protocols",
+            "classic,consumer,streams",
+            any(ConfigDef.Type.LIST),
+            Update.READ_ONLY,
+            "Enabled group protocols. classic is required, and share groups are always enabled."),
     CONSUMER_MIGRATION(
             "group.consumer.migration.policy",
             "bidirectional",

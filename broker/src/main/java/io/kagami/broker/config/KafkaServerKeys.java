@@ -8,12 +8,12 @@ import java.util.Set;
 
 /** Decides whether a broker key that only Apache Kafka implements may be ignored in a server file. */
 final class KafkaServerKeys {
-    /** Keys of earlier Kafka releases, and a client key that Kafka's own examples give to brokers. */
+    /** Keys of earlier Kafka releases, and a client key and a topic key that Kafka's own examples and tests give to brokers. */
     private static final Set<String> OTHERS = Set.of(
             """
             advertised.host.name advertised.port auto.include.jmx.reporter
             broker.id.generation.enable control.plane.listener.name controlled.shutdown.max.retries
-            controlled.shutdown.retry.backoff.ms delegation.token.master.key host.name inter.broker.protocol.version
+            controlled.shutdown.retry.backoff.ms delegation.token.master.key file.delete.delay.ms host.name inter.broker.protocol.version
             leader.imbalance.per.broker.percentage log.message.downconversion.enable log.message.format.version
             log.message.timestamp.difference.max.ms offsets.commit.required.acks port reserved.broker.max.id
             security.protocol
@@ -68,6 +68,8 @@ final class KafkaServerKeys {
                 Optional.of(SECURITY + "Kagami uses the JVM's providers. Register it in java.security instead");
             case "security.protocol" -> unless(value.equalsIgnoreCase("PLAINTEXT"), PLAINTEXT);
             case "ssl.client.auth" -> unless(value.equalsIgnoreCase("none"), PLAINTEXT);
+            // They only decide whom a node would trust, and promise its clients nothing.
+            case "ssl.truststore.location", "ssl.truststore.password", "ssl.truststore.type" -> Optional.empty();
             case "transaction.state.log.min.isr" ->
                 unless(
                         value.equals("1") || value.equals("2"),

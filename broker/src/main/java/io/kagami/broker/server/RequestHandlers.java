@@ -1,5 +1,6 @@
 package io.kagami.broker.server;
 
+import io.kagami.broker.server.coordinators.GroupProtocols;
 import io.kagami.broker.admin.DeleteRecordsHandler;
 import io.kagami.broker.admin.LogDirsHandler;
 import io.kagami.broker.admin.MetadataApis;
@@ -287,7 +288,7 @@ public final class RequestHandlers {
         started.add("share fetches", shares::stop);
         started.add("listeners", node.server()::stopAccepting);
 
-        Handler routed = new PatternAdmission(Apis.of(families)::apply, groups.patterns(), cluster::image);
+        Handler routed = new GroupProtocols(config.groups().protocols(), new PatternAdmission(Apis.of(families)::apply, groups.patterns(), cluster::image));
         Handler audited = new MirrorAudit(routed, security.audit(), commands::auditEvent);
         Handler authorized =
                 security.authorizer().isPresent() ? new GuardedApis(audited, cluster::image, commands::guard) : audited;

@@ -29,10 +29,12 @@ import org.apache.kafka.common.protocol.Errors;
  */
 public final class TxnCoordinator implements AutoCloseable {
     private static final long LOOK_FOR_PARTITIONS_MS = 250;
-    private static final long EXPIRY_MS = 3_600_000;
+    private static final long EXPIRY_MS_MAX = 3_600_000;
+    private static final long EXPIRY_MS_MIN = 500;
 
     private final CoordinatorTimerLoop timers = new CoordinatorTimerLoop("transaction-timer");
     private final ShardedTopic<TxnHost> shards;
+    private final long expireEveryMs;
     private final LocalMarkers localMarkers;
     private final TxnVerifier verifier;
     private final Supplier<MarkerRepair> repair;
@@ -48,6 +50,7 @@ public final class TxnCoordinator implements AutoCloseable {
             TxnTopic topic,
             TxnLimits limits,
             Clocks clocks) {
+        this.expireEveryMs = Math.clamp(limits.expirationMs() / 10, EXPIRY_MS_MIN, EXPIRY_MS_MAX);
         CurrentImage currentImage = new CurrentImage(cluster);
         VerificationGuards guards = new VerificationGuards();
         this.localMarkers = new LocalMarkers(partitions, groups, guards, clocks.wall());
@@ -70,7 +73,7 @@ public final class TxnCoordinator implements AutoCloseable {
     public void open() {
         found = repair.get();
         timers.every(LOOK_FOR_PARTITIONS_MS, shards::openAll);
-        timers.every(EXPIRY_MS, () -> shards.open().forEach(TxnHost::expire));
+        timers.every(expireEveryMs, () -> shards.open().forEach(TxnHost::expire));
         shards.follow();
         shards.openAll();
     }

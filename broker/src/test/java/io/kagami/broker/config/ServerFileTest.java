@@ -42,7 +42,9 @@ class ServerFileTest {
         BrokerConfig config = parse(
                 "broker.id=7",
                 "log.roll.hours=1",
+                "file.delete.delay.ms=1000",
                 "num.io.threads=4",
+                "ssl.truststore.password=canary",
                 "transaction.state.log.min.isr=1",
                 "zookeeper.connect=localhost:2181");
         assertThat(config.nodeId()).isEqualTo(7);
@@ -53,7 +55,7 @@ class ServerFileTest {
         assertThat(config.warnings())
                 .singleElement()
                 .asString()
-                .endsWith("num.io.threads, transaction.state.log.min.isr, zookeeper.connect");
+                .endsWith("file.delete.delay.ms, num.io.threads, ssl.truststore.password, transaction.state.log.min.isr, zookeeper.connect");
     }
 
     @Test
@@ -73,6 +75,7 @@ class ServerFileTest {
                 "listener.name.a.plain.sasl.jaas.config=M required password=canary; | weaken security",
                 "transaction.state.log.min.isr=3 | weaken durability",
                 "process.roles=observer | must be one of broker",
+                "group.coordinator.rebalance.protocols=consumer | must include classic",
                 "port=9093 | use listeners",
                 "log.roll.hours=0 | sets log.roll.ms",
                 "log.roll.hours=9223372036854775807 | must be an integer",

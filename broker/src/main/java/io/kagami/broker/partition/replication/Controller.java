@@ -1,5 +1,7 @@
 package io.kagami.broker.partition.replication;
 
+import io.kagami.broker.metadata.core.BrokerImage;
+import io.kagami.broker.metadata.core.Brokers;
 import io.kagami.broker.config.ClusterConfig;
 import io.kagami.broker.metadata.RaftCluster;
 import io.kagami.broker.metadata.core.ClusterImage;
@@ -58,6 +60,7 @@ final class Controller {
         // The published image waits for this node's data disks, and a hung one must not keep the node from being
         // fenced.
         ClusterImage image = cluster.applied();
+        growInternalTopics(quorum, image, nowMs);
         // A single node has no session, because nobody could take over if it were fenced.
         if (!quorum.leading() || image.brokers().singleNode()) {
             sessions = null;
@@ -90,16 +93,27 @@ final class Controller {
                                     applied && batch.partitions().size() == ReplicationChange.PARTITIONS_MAX))
                     .orElse(CompletableFuture.completedFuture(false));
         }
-        if (nowMs - grownMs >= GROW_EVERY_MS) {
-            grownMs = nowMs;
-            Balancing.growReplicas(image, Topic.GROUP_METADATA_TOPIC_NAME, config.offsetsReplicationFactor())
-                    .ifPresent(this::propose);
-            Balancing.growReplicas(image, Topic.TRANSACTION_STATE_TOPIC_NAME, config.transactionsReplicationFactor())
-                    .ifPresent(this::propose);
-            Stream.of(OwnTopics.MIRROR_STATE, OwnTopics.MIRROR_LEDGER)
-                    .forEach(name -> Balancing.growReplicas(image, name, config.mirrorStateReplicationFactor())
-                            .ifPresent(this::propose));
+    }
+
+    /** Only brokers need the replication factors in their files, so one of them decides in place of a separate controller. */
+    private void growInternalTopics(Quorum quorum, ClusterImage image, long nowMs) {
+        Brokers brokers = image.brokers();
+        int decider = quorum.leaderId() < 0 || brokers.isBroker(quorum.leaderId())
+                ? quorum.leaderId()
+                : brokers.active().stream().mapToInt(BrokerImage::id).min().orElse(-1);
+        if (decider != cluster.nodeId()
+                || nowMs - grownMs < GROW_EVERY_MS
+                || !brokers.tooOldFor(Registration.VERSION).isEmpty()) {
+            return;
         }
+        grownMs = nowMs;
+        Balancing.growReplicas(image, Topic.GROUP_METADATA_TOPIC_NAME, config.offsetsReplicationFactor())
+                .ifPresent(this::propose);
+        Balancing.growReplicas(image, Topic.TRANSACTION_STATE_TOPIC_NAME, config.transactionsReplicationFactor())
+                .ifPresent(this::propose);
+        Stream.of(OwnTopics.MIRROR_STATE, OwnTopics.MIRROR_LEDGER)
+                .forEach(name -> Balancing.growReplicas(image, name, config.mirrorStateReplicationFactor())
+                        .ifPresent(this::propose));
     }
 
     /**

@@ -69,6 +69,10 @@ final class QuotaHandler {
                         "Filter each entity type once, by an exact name, the default, or any name."));
             }
         }
+        if (types.contains(ClientQuotaEntity.IP) && types.size() > 1) {
+            return completedFuture(ErrorResponses.of(
+                    request, Errors.INVALID_REQUEST, "Filter either by ip, or by user and client-id."));
+        }
         DescribeClientQuotasResponseData response = new DescribeClientQuotasResponseData();
         new TreeMap<>(security.state().quotas()).forEach((entity, values) -> {
             Map<String, String> parts = entity.parts();

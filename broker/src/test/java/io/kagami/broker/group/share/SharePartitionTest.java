@@ -80,7 +80,7 @@ class SharePartitionTest {
 
     /** Returns the number of records that it has locked. */
     private int deliver(long first, long last, boolean deliverable) {
-        Acquisition locks = new Acquisition("a", 30_000, 10, false);
+        Acquisition locks = new Acquisition("a", 30_000, 10, false, 0);
         shared.acquire(first, List.of(new SliceBatches.Batch(first, last, 0, 1, deliverable)), view(), locks, RULES);
         return locks.count();
     }

@@ -1,5 +1,6 @@
 package io.kagami.suites.host;
 
+import java.util.List;
 import java.io.BufferedReader;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -19,7 +20,8 @@ import javax.security.auth.login.Configuration;
  * the commands of {@link Nodes}, answers each with its ticket and any failure, and ends with its input.
  */
 public final class Host {
-    static final String JAAS = "java.security.auth.login.config";
+    /** The system properties that the tests set for their brokers too. */
+    static final List<String> LOGIN_FILES = List.of("java.security.auth.login.config", "java.security.krb5.conf");
 
     /** Blocks until the node serves. */
     public interface Starter {
@@ -49,7 +51,7 @@ public final class Host {
         String failure = "";
         try {
             if (words[1].equals("start")) {
-                useLogins(words[3]);
+                useLogins(List.of(words).subList(3, words.length));
                 start(words[2], () -> starter.start(Path.of(words[2])));
             } else {
                 stop(words[2]);
@@ -62,11 +64,13 @@ public final class Host {
     }
 
     /** As in the test's JVM, which runs one test at a time. */
-    private static synchronized void useLogins(String file) {
-        if (file.isEmpty()) {
-            System.clearProperty(JAAS);
-        } else {
-            System.setProperty(JAAS, file);
+    private static synchronized void useLogins(List<String> files) {
+        for (int i = 0; i < files.size(); i++) {
+            if (files.get(i).isEmpty()) {
+                System.clearProperty(LOGIN_FILES.get(i));
+            } else {
+                System.setProperty(LOGIN_FILES.get(i), files.get(i));
+            }
         }
         Configuration.setConfiguration(null);
     }

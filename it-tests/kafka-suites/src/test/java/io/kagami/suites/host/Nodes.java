@@ -1,5 +1,6 @@
 package io.kagami.suites.host;
 
+import java.util.stream.Collectors;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
@@ -71,7 +72,7 @@ public final class Nodes {
 
     public static void start(Path file, Map<?, ?> keys) throws IOException, InterruptedException {
         RUNNING.add(write(file, keys));
-        String failure = ask("start\t" + file + "\t" + System.getProperty(Host.JAAS, ""));
+        String failure = ask("start\t" + file + "\t" + Host.LOGIN_FILES.stream().map(key -> System.getProperty(key, "")).collect(Collectors.joining("\t")));
         if (!failure.isEmpty()) {
             throw new IllegalStateException("The node does not start: " + failure);
         }
@@ -99,12 +100,9 @@ public final class Nodes {
         return faults;
     }
 
+    /** This JVM has a network namespace to itself, and the kernel gives out only higher ports. */
     public static int freePort() {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return 20_000 + NUMBERS.incrementAndGet() % 10_000;
     }
 
     private static String ask(String command) throws InterruptedException {

@@ -52,8 +52,10 @@ public final class RackReads {
     public Records.Fetched fetch(TopicPartition partition, long offset, int bytesMax) {
         Integer known = preferred.remove(partition);
         int node = known == null ? client.leader(partition) : known;
+        // A follower also serves a consumer that names no rack, and the same must hold then.
+        String rack = known != null && offset % 2 == 1 ? "" : near.rack();
         for (int redirects = 0; redirects <= REDIRECTS_MAX; redirects++) {
-            Records.Fetched fetched = fetchFrom(world.node(node), partition, offset, bytesMax);
+            Records.Fetched fetched = fetchFrom(world.node(node), partition, offset, bytesMax, rack);
             RequestFailed.check(fetched.data().errorCode(), "Fetch from " + partition + " at " + offset);
             if (fetched.data().preferredReadReplica() < 0) {
                 preferred.put(partition, node);
@@ -66,9 +68,13 @@ public final class RackReads {
 
     /** One request without a leader epoch, so that only the broker's own checks protect the consumer. */
     public Records.Fetched fetchFrom(Node node, TopicPartition partition, long offset, int bytesMax) {
+        return fetchFrom(node, partition, offset, bytesMax, near.rack());
+    }
+
+    private Records.Fetched fetchFrom(Node node, TopicPartition partition, long offset, int bytesMax, String rack) {
         Uuid topicId = client.topicId(partition.topic());
         FetchRequestData request = new FetchRequestData()
-                .setRackId(near.rack())
+                .setRackId(rack)
                 .setIsolationLevel(IsolationLevel.READ_COMMITTED.id())
                 .setMaxWaitMs(WAIT_MS)
                 .setMinBytes(1)

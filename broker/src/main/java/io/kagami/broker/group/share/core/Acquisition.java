@@ -9,11 +9,16 @@ public final class Acquisition {
     final ShareWindow.Lock lock;
     final boolean strict;
     private final List<AcquiredRecords> ranges = new ArrayList<>();
+    private final long rangeSize;
     private long left;
     private int count;
 
-    /** @param strict whether {@code recordsMax} may split a batch */
-    public Acquisition(String memberId, long deadlineMs, int recordsMax, boolean strict) {
+    /**
+     * @param strict whether {@code recordsMax} may split a batch
+     * @param batchSize otherwise, a range takes no further batch once it has as many records; 0 for no limit
+     */
+    public Acquisition(String memberId, long deadlineMs, int recordsMax, boolean strict, int batchSize) {
+        this.rangeSize = strict || batchSize <= 0 ? Long.MAX_VALUE : batchSize;
         this.lock = new ShareWindow.Lock(memberId, deadlineMs);
         this.left = recordsMax;
         this.strict = strict;
@@ -38,7 +43,7 @@ public final class Acquisition {
 
     void add(long first, long last, int deliveries) {
         AcquiredRecords previous = ranges.isEmpty() ? null : ranges.get(ranges.size() - 1);
-        if (previous != null && previous.lastOffset() == first - 1 && previous.deliveryCount() == deliveries) {
+        if (previous != null && previous.lastOffset() == first - 1 && previous.deliveryCount() == deliveries && first - previous.firstOffset() < rangeSize) {
             previous.setLastOffset(last);
         } else {
             ranges.add(new AcquiredRecords()

@@ -1,5 +1,6 @@
 package io.kagami.broker.partition.api.fetch;
 
+import org.apache.kafka.common.requests.FetchRequest;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.TopicChange;
 import io.kagami.broker.network.Access;
@@ -50,7 +51,7 @@ import org.apache.kafka.common.protocol.Errors;
  * and lists aborted transactions. An error of any partition, or enough bytes, answers at once; else the answer waits for an append or
  * for the client's time. Records leave as ranges of the segment files.
  *
- * <p>Consumers read up to the high watermark, from the leader unless {@link RackAwareReader} applies. Followers read up to the log end. Batches are never converted to an
+ * <p>Consumers read up to the high watermark, from the leader or through {@link RackAwareReader}. Followers read up to the log end. Batches are never converted to an
  * older format.
  *
  * <p>A partition whose records are still being read from the disk or the bucket has none in the response. It delays the others only for a consumer, and
@@ -59,6 +60,7 @@ import org.apache.kafka.common.protocol.Errors;
 public final class FetchHandler implements Handler {
     private static final byte READ_COMMITTED = 1;
     private static final short STORAGE_ERROR_FROM = 6;
+    private static final short FOLLOWERS_FROM = 11;
     private static final short LEADER_HINT_FROM = 16;
     private static final short REPLICA_STATE_FROM = 15;
     /** A waiting fetch looks this often whether its connection still exists. */
@@ -186,6 +188,7 @@ public final class FetchHandler implements Handler {
         private final RackAwareReader.Client inRack;
 
         private final IntPredicate quota;
+        private final boolean readsFollowers;
         private final boolean committed;
         private final int limit;
         private final int bytesMin;
@@ -204,6 +207,9 @@ public final class FetchHandler implements Handler {
             this.inRack = follower == null && rackAware != null && rackAware.appliesTo(body.rackId())
                     ? new RackAwareReader.Client(body.rackId(), session.listener(), committed)
                     : null;
+            this.readsFollowers = follower == null
+                    && rackAware != null
+                    && (version >= FOLLOWERS_FROM || body.replicaId() == FetchRequest.DEBUGGING_CONSUMER_ID);
             this.limit = Math.max(0, Math.min(body.maxBytes(), bytesMax));
             this.bytesMin = Math.min(body.minBytes(), limit);
             this.beganMs = clock.millis();
@@ -247,7 +253,7 @@ public final class FetchHandler implements Handler {
                 } else {
                     reads.onSent();
                     reads.readAhead();
-                    if (inRack != null) {
+                    if (readsFollowers) {
                         rackAware.onSent(found);
                     }
                 }
@@ -259,7 +265,7 @@ public final class FetchHandler implements Handler {
             if (graceMs > 0) {
                 round.beginGrace(reads, graceMs);
             } else {
-                boolean onFollower = inRack != null && found.stream().anyMatch(Found::onFollower);
+                boolean onFollower = readsFollowers && found.stream().anyMatch(Found::onFollower);
                 round.begin(asked, found, Math.min(leftMs, onFollower ? FOLLOWER_LOOK_MS : LOOK_MS));
             }
             parked.add(this);
@@ -272,9 +278,13 @@ public final class FetchHandler implements Handler {
             if (follower != null) {
                 return follower.read(wanted, round == null, room);
             }
-            return inRack == null
-                    ? reader.read(wanted, readable, committed, room)
-                    : rackAware.read(wanted, inRack, readable, room);
+            if (inRack != null) {
+                return rackAware.read(wanted, inRack, readable, room);
+            }
+            Found found = reader.read(wanted, readable, committed, room);
+            return readsFollowers && found.data().errorCode() == Errors.NOT_LEADER_OR_FOLLOWER.code()
+                    ? rackAware.readAsFollower(wanted, committed, room).orElse(found)
+                    : found;
         }
 
         void wake() {

@@ -1,5 +1,6 @@
 package io.kagami.broker.partition.api.fetch;
 
+import org.apache.kafka.common.requests.ListOffsetsRequest;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.network.Session;
@@ -49,8 +50,8 @@ import org.slf4j.LoggerFactory;
  * ListOffsets 1 to 11 and OffsetForLeaderEpoch 2 to 4.
  *
  * <p>By time the answer is exact to the record, also inside a compressed batch and where times are out of order. The epoch beside an
- * offset is the one of the record there (for the end: of the record before it; in an empty log the leader epoch) from the epoch history, not the partition's leader epoch:
- * on a mirrored partition that one lies above every batch. Only offloaded records count as tiered, and not those of a mere backup.
+ * offset is that of the record there, and the leader epoch for the end. A mirrored partition's leader epoch lies above every batch and means nothing on the source,
+ * so its end has the epoch of the last record. Only offloaded records count as tiered, and not those of a mere backup.
  */
 public final class OffsetsHandler {
     private static final Logger LOG = LoggerFactory.getLogger(OffsetsHandler.class);
@@ -71,6 +72,13 @@ public final class OffsetsHandler {
     /** Bounds the searches that one connection has under way on a disk. */
     private static final int SEARCH_BYTES_MAX = 16 << 20;
 
+    private enum Reader {
+        UNCOMMITTED,
+        COMMITTED,
+        /** A tool that asks any replica for its own log. */
+        DEBUGGING
+    }
+
     private final Partitions partitions;
     private final DiskReads disks;
     private final Timer timer;
@@ -86,7 +94,9 @@ public final class OffsetsHandler {
     /** Handler of ListOffsets. */
     public CompletionStage<ApiMessage> listOffsets(Request request, Session session) {
         ListOffsetsRequestData body = (ListOffsetsRequestData) request.body();
-        boolean committed = body.isolationLevel() == READ_COMMITTED;
+        Reader reader = body.replicaId() == ListOffsetsRequest.DEBUGGING_REPLICA_ID
+                ? Reader.DEBUGGING
+                : body.isolationLevel() == READ_COMMITTED ? Reader.COMMITTED : Reader.UNCOMMITTED;
         ListOffsetsResponseData response = new ListOffsetsResponseData();
         WaitingLookups lookups = new WaitingLookups(session);
         Supplier<RequestReads> reads = () -> new RequestReads(disks, session, lookups, SEARCH_BYTES_MAX);
@@ -110,7 +120,7 @@ public final class OffsetsHandler {
                             .add(offsetError(wanted, repeated ? Errors.INVALID_REQUEST : Errors.REQUEST_TIMED_OUT));
                     if (!repeated) {
                         lookups.run(() -> answers.partitions()
-                                .set(index, listOne(topic.name(), wanted, request.version(), committed, reads.get())));
+                                .set(index, listOne(topic.name(), wanted, request.version(), reader, reads.get())));
                     }
                 } else if (seen.remove(wanted.partitionIndex())) {
                     answers.partitions().add(offsetError(wanted, Errors.INVALID_REQUEST));
@@ -124,26 +134,28 @@ public final class OffsetsHandler {
     }
 
     private ListOffsetsPartitionResponse listOne(
-            String topic, ListOffsetsPartition wanted, short version, boolean committed, RequestReads reads) {
+            String topic, ListOffsetsPartition wanted, short version, Reader reader, RequestReads reads) {
         if (wanted.timestamp() < 0 && version < sinceVersion(wanted.timestamp())) {
             return offsetError(wanted, Errors.UNSUPPORTED_VERSION);
         }
-        Optional<Partition> found = partitions.get(topic, wanted.partitionIndex());
+        Optional<Partition> found = reader == Reader.DEBUGGING
+                ? partitions.replica(topic, wanted.partitionIndex())
+                : partitions.get(topic, wanted.partitionIndex());
         Errors error = check(found, topic, wanted.partitionIndex(), wanted.currentLeaderEpoch());
         if (error != Errors.NONE) {
             return offsetError(wanted, error);
         }
-        if (wanted.timestamp() != EARLIEST
+        if (reader != Reader.DEBUGGING && wanted.timestamp() != EARLIEST
                 && wanted.timestamp() != EARLIEST_LOCAL
                 && (!found.get().watermarksAreCurrent()
-                        || (committed && found.get().committedReadLimit() == Partition.UNKNOWN_LIMIT))) {
+                        || (reader == Reader.COMMITTED && found.get().committedReadLimit() == Partition.UNKNOWN_LIMIT))) {
             // The result could be lower than one that the previous leader gave (KIP-207).
             return offsetError(
                     wanted,
                     version >= OFFSET_NOT_AVAILABLE_FROM ? Errors.OFFSET_NOT_AVAILABLE : Errors.LEADER_NOT_AVAILABLE);
         }
         try {
-            ListOffsetsPartitionResponse answer = lookUp(found.get(), wanted, committed, reads);
+            ListOffsetsPartitionResponse answer = lookUp(found.get(), wanted, reader, reads);
             return version < EPOCH_FROM ? answer.setLeaderEpoch(UNKNOWN) : answer;
         } catch (NotLocalException miss) {
             if (miss.isDownloading()) {
@@ -178,17 +190,18 @@ public final class OffsetsHandler {
     }
 
     private ListOffsetsPartitionResponse lookUp(
-            Partition partition, ListOffsetsPartition wanted, boolean committed, RequestReads reads) {
+            Partition partition, ListOffsetsPartition wanted, Reader reader, RequestReads reads) {
         LogView view = partition.view();
         Watermarks marks = partition.watermarks(view);
-        long end = committed
-                ? marks.stableBelow(partition.committedReadLimit(), view.startOffset())
-                        .lastStable()
-                : marks.high();
+        long end = switch (reader) {
+            case COMMITTED -> marks.stableBelow(partition.committedReadLimit(), view.startOffset()).lastStable();
+            case UNCOMMITTED -> marks.high();
+            case DEBUGGING -> view.endOffset();
+        };
         long timestamp = wanted.timestamp();
         if (timestamp == LATEST) {
-            return offset(
-                    wanted, end, UNKNOWN, end > view.startOffset() ? view.epochAt(end - 1) : partition.leaderEpoch());
+            boolean ofBatch = partition.mode() == Partition.Mode.MIRRORED && end > view.startOffset();
+            return offset(wanted, end, UNKNOWN, ofBatch ? view.epochAt(end - 1) : partition.leaderEpoch());
         }
         if (timestamp == EARLIEST || timestamp == EARLIEST_LOCAL) {
             return withEpoch(
@@ -271,7 +284,9 @@ public final class OffsetsHandler {
         }
         try {
             EpochEnd end = EpochAnswers.endOf(found.get().view(), found.get().leaderEpoch(), wanted.leaderEpoch());
-            return answer.setLeaderEpoch(end.epoch()).setEndOffset(end.endOffset());
+            boolean current = found.get().mode() != Partition.Mode.MIRRORED
+                    && wanted.leaderEpoch() == found.get().leaderEpoch();
+            return answer.setLeaderEpoch(current ? wanted.leaderEpoch() : end.epoch()).setEndOffset(end.endOffset());
         } catch (StorageFault e) {
             LOG.warn("looking up epoch {} of {} failed: {}", wanted.leaderEpoch(), found.get(), e.getMessage());
             return answer.setErrorCode(Errors.KAFKA_STORAGE_ERROR.code());
@@ -280,7 +295,11 @@ public final class OffsetsHandler {
 
     private Errors check(Optional<Partition> found, String topic, int partition, int currentLeaderEpoch) {
         if (found.isEmpty()) {
-            return partitions.absence(topic, partition);
+            return partitions
+                    .replica(topic, partition)
+                    .map(follower -> EpochAnswers.fence(currentLeaderEpoch, follower.leaderEpoch()))
+                    .filter(fenced -> fenced != Errors.NONE && !partitions.isFenced())
+                    .orElseGet(() -> partitions.absence(topic, partition));
         }
         if (partitions.isFenced()) {
             return Errors.NOT_LEADER_OR_FOLLOWER;

@@ -83,13 +83,11 @@ public final class RackAwareReader {
             return FetchReader.failed(
                     wanted, null, fenced == Errors.FENCED_LEADER_EPOCH ? fenced : Errors.NOT_LEADER_OR_FOLLOWER);
         }
-        if (near
-                && partitions.replica(topic.name(), wanted.key().partition()).orElse(null) instanceof Replica replica
-                && replica.topicId().equals(topic.id())) {
-            Optional<Found> served = serve(wanted, replica, partition.leaderEpoch(), client, room);
-            if (served.isPresent()) {
-                return served.get();
-            }
+        Optional<Found> served = replica(topic, wanted.key())
+                .filter(replica -> near)
+                .flatMap(replica -> serve(wanted, replica, partition.leaderEpoch(), client.committed(), room));
+        if (served.isPresent()) {
+            return served.get();
         }
         // Older clients keep their preferred replica after an error, but all of them follow a redirect. A client of
         // another rack that names no epoch takes this broker for the leader, and needs the error to refresh its
@@ -97,6 +95,29 @@ public final class RackAwareReader {
         return partition.leader() != PartitionImage.NO_LEADER && (near || wanted.currentLeaderEpoch() >= 0)
                 ? redirect(FetchReader.failed(wanted, null, Errors.NONE), partition.leader(), toLeader)
                 : FetchReader.failed(wanted, null, Errors.NOT_LEADER_OR_FOLLOWER);
+    }
+
+    /**
+     * For a consumer whose rack does not count, and that this broker has refused as a leader. As in Kafka, a follower serves it too, which tools use to
+     * compare replicas. Empty if the refusal stands.
+     */
+    Optional<Found> readAsFollower(Wanted wanted, boolean committed, Room room) {
+        return topicOf(partitions.image(), wanted.key())
+                .filter(topic -> !partitions.isFenced())
+                .flatMap(topic -> replica(topic, wanted.key()).flatMap(replica -> {
+                    int leaderEpoch = topic.partition(replica.partition()).leaderEpoch();
+                    Errors fenced = EpochAnswers.fence(wanted.currentLeaderEpoch(), leaderEpoch);
+                    return fenced == Errors.NONE
+                            ? serve(wanted, replica, leaderEpoch, committed, room)
+                            : Optional.of(FetchReader.failed(wanted, null, fenced));
+                }));
+    }
+
+    private Optional<Replica> replica(TopicImage topic, Named key) {
+        return partitions.replica(topic.name(), key.partition()).orElse(null) instanceof Replica replica
+                        && replica.topicId().equals(topic.id())
+                ? Optional.of(replica)
+                : Optional.empty();
     }
 
     /** Counts the records of a response that the quota has let pass. */
@@ -121,11 +142,11 @@ public final class RackAwareReader {
                 .findFirst();
     }
 
-    private Optional<Found> serve(Wanted wanted, Replica replica, int leaderEpoch, Client client, Room room) {
+    private Optional<Found> serve(Wanted wanted, Replica replica, int leaderEpoch, boolean committed, Room room) {
         if (!mayServe(replica, leaderEpoch) || wanted.offset() > replica.view().endOffset()) {
             return Optional.empty();
         }
-        Found found = FetchReader.read(wanted, replica, client.committed(), room);
+        Found found = FetchReader.read(wanted, replica, committed, room);
         Errors error = Errors.forCode(found.data().errorCode());
         if (error != Errors.NONE && error != Errors.OFFSET_OUT_OF_RANGE) {
             replica.role().suspendLease(Platform.nanoTime());

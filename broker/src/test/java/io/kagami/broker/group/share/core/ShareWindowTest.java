@@ -28,7 +28,7 @@ class ShareWindowTest {
 
     /** Each range as first-last x deliveries. */
     private List<String> acquire(String member, long first, long last, int recordsMax, boolean strict) {
-        Acquisition into = new Acquisition(member, RULES.lockMs(), recordsMax, strict);
+        Acquisition into = new Acquisition(member, RULES.lockMs(), recordsMax, strict, 0);
         window.acquire(first, last, into, RULES);
         return into.ranges().stream()
                 .map(range -> range.firstOffset() + "-" + range.lastOffset() + "x" + range.deliveryCount())
@@ -41,6 +41,18 @@ class ShareWindowTest {
 
     private Errors acknowledge(String member, long first, long last, Acknowledgement.Type type) {
         return window.acknowledge(member, List.of(new Acknowledgement(first, last, type)), RULES, 10_000);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, 0, 0", "false, 3, 0 4", "false, 2, 0 2 4", "true, 2, 0"})
+    void aRangeTakesWholeBatchesUntilItHasTheBatchSize(boolean strict, int batchSize, String firstOffsets) {
+        Acquisition into = new Acquisition("a", RULES.lockMs(), 500, strict, batchSize);
+        List.of(0, 2, 4).forEach(first -> window.acquire(first, first + 1, into, RULES));
+
+        assertThat(into.ranges())
+                .extracting(range -> Long.toString(range.firstOffset()))
+                .containsExactly(firstOffsets.split(" "));
+        assertThat(into.count()).isEqualTo(6);
     }
 
     @Test
@@ -111,7 +123,7 @@ class ShareWindowTest {
     void aStoredRangeIsLockedOnlyAsFarAsItsStateCanBeStored() {
         ShareWindow loaded =
                 new ShareWindow(ShareState.of(0, List.of(new Range(0, 99_999, Delivery.AVAILABLE, 1)), -1));
-        Acquisition into = new Acquisition("a", 0, 500, false);
+        Acquisition into = new Acquisition("a", 0, 500, false, 0);
         loaded.acquire(0, 99_999, into, RULES);
 
         assertThat(into.count()).isEqualTo(ShareState.SPAN_MAX);
@@ -186,7 +198,7 @@ class ShareWindowTest {
                         new Range(1, 1, Delivery.AVAILABLE, 2),
                         new Range(2, 2, Delivery.AVAILABLE, 4)),
                 -1));
-        for (Acquisition into : List.of(new Acquisition("a", 0, 1, true), new Acquisition("b", 0, 500, false))) {
+        for (Acquisition into : List.of(new Acquisition("a", 0, 1, true, 0), new Acquisition("b", 0, 500, false, 0))) {
             loaded.acquire(0, 2, into, RULES);
             assertThat(into.ranges()).hasSize(1);
         }

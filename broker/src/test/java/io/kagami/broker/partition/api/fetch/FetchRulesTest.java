@@ -1,5 +1,10 @@
 package io.kagami.broker.partition.api.fetch;
 
+import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData.OffsetForLeaderPartition;
+import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData.OffsetForLeaderTopic;
+import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData;
+import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
+import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsPartitionResponse;
 import static io.kagami.broker.Fakes.overriding;
 import static io.kagami.broker.metadata.core.TestCluster.PARTITION;
 import static io.kagami.broker.partition.HostedReplica.PLAIN;
@@ -70,6 +75,7 @@ class FetchRulesTest {
     @AutoClose
     private HostedReplica replica;
 
+    private int fetchVersion = 18;
     private ReplicationThrottle throttle = ReplicationThrottle.NONE;
 
     /** What the replica returns in place of its own results. */
@@ -116,6 +122,7 @@ class FetchRulesTest {
     /** Returns the error, the redirect, the divergence or the number of batches. */
     private String fetch(long offset, int leaderEpoch, int lastEpoch) {
         body.setTopics(List.of(new FetchTopic()
+                .setTopic("t")
                 .setTopicId(PARTITION.topicId())
                 .setPartitions(List.of(new FetchPartition()
                         .setFetchOffset(offset)
@@ -135,7 +142,7 @@ class FetchRulesTest {
                 throttle,
                 new RackAwareReader(replica.table, true, 1, 500, new SimpleMeterRegistry()));
         FetchResponseData response = (FetchResponseData)
-                handler.handle(request(body, 18), session).toCompletableFuture().join();
+                handler.handle(request(body, fetchVersion), session).toCompletableFuture().join();
         PartitionData data = response.responses().getFirst().partitions().getFirst();
         int bytes = data.records().sizeInBytes();
         FetchReader.release(data);
@@ -280,9 +287,18 @@ class FetchRulesTest {
         "epoch,   a, 2,  1, ask 2",
         "isr,     a, 2,  0, ask 2",
         "disk,    a, 2,  0, ask 2",
-        "lease,   a, 2,  0, ask 2"
+        "lease,   a, 2,  0, ask 2",
+        "nothing, '', 2, -1, records",
+        "nothing, '', 4,  0, nothing",
+        "nothing, '', 7,  0, NOT_LEADER_OR_FOLLOWER",
+        "nothing, '', 2,  1, UNKNOWN_LEADER_EPOCH",
+        "epoch,   '', 2,  0, FENCED_LEADER_EPOCH",
+        "epoch,   '', 2,  1, NOT_LEADER_OR_FOLLOWER",
+        "isr,     '', 2, -1, NOT_LEADER_OR_FOLLOWER",
+        "disk,    '', 2, -1, NOT_LEADER_OR_FOLLOWER",
+        "lease,   '', 2, -1, NOT_LEADER_OR_FOLLOWER"
     })
-    void aFollowerServesItsRackOnlyWhileItIsInSyncAndHasItsLease(
+    void aFollowerServesOnlyWhileItIsInSyncAndHasItsLease(
             String change, String rack, long offset, int leaderEpoch, String expected) {
         followWithLease();
         switch (change) {
@@ -298,14 +314,77 @@ class FetchRulesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void noReplicaServesAConsumerWithoutTheRightToRead(boolean leader) {
+    @CsvSource({"10, -1, NOT_LEADER_OR_FOLLOWER", "11, -1, records", "10, -2, records"})
+    void anOldClientReadsFromAFollowerOnlyForDebugging(int version, int replicaId, String expected) {
+        followWithLease();
+        fetchVersion = version;
+        body.setReplicaId(replicaId);
+
+        assertThat(fetch(2, -1, -1)).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "-1, -1, NOT_LEADER_OR_FOLLOWER, -1",
+        "-1,  0, NOT_LEADER_OR_FOLLOWER, -1",
+        "-1,  1, UNKNOWN_LEADER_EPOCH,   -1",
+        "-2,  1, UNKNOWN_LEADER_EPOCH,   -1",
+        "-2,  0, NONE,                    6"
+    })
+    void aFollowerListsItsLogEndOnlyForDebugging(int replicaId, int leaderEpoch, Errors error, long offset) {
+        followWithLease();
+
+        ListOffsetsPartitionResponse latest = latest(replicaId, leaderEpoch);
+
+        assertThat(Errors.forCode(latest.errorCode())).isEqualTo(error);
+        assertThat(latest.offset()).isEqualTo(offset);
+    }
+
+    @ParameterizedTest
+    @CsvSource({", 1", "m, 0"})
+    void theEndHasTheLeaderEpochUnlessTheSourceWouldNotKnowThat(String mirror, int epoch) {
+        replica = new HostedReplica(directory, PLAIN, mirror, 1);
+        replica.apply(new TopicRecord.LeaderEpochRaised(PARTITION.topicId(), 0, 1));
+        OffsetForLeaderEpochRequestData request = new OffsetForLeaderEpochRequestData();
+        request.topics()
+                .add(new OffsetForLeaderTopic()
+                        .setTopic("t")
+                        .setPartitions(List.of(new OffsetForLeaderPartition().setLeaderEpoch(1))));
+
+        OffsetForLeaderEpochResponseData ends = (OffsetForLeaderEpochResponseData) offsets()
+                .offsetForLeaderEpoch(request(request, 4), session)
+                .toCompletableFuture()
+                .join();
+
+        assertThat(ends.topics().find("t").partitions().getFirst().leaderEpoch()).isEqualTo(epoch);
+        assertThat(latest(-1, 1).leaderEpoch()).isEqualTo(epoch);
+    }
+
+    private OffsetsHandler offsets() {
+        return new OffsetsHandler(partitions(), disks, timer, 1 << 20);
+    }
+
+    private ListOffsetsPartitionResponse latest(int replicaId, int leaderEpoch) {
+        ListOffsetsTopic topic = new ListOffsetsTopic()
+                .setName("t")
+                .setPartitions(List.of(new ListOffsetsPartition().setTimestamp(-1).setCurrentLeaderEpoch(leaderEpoch)));
+        Request request = request(new ListOffsetsRequestData().setReplicaId(replicaId).setTopics(List.of(topic)), 10);
+        return ((ListOffsetsResponseData) offsets().listOffsets(request, session).toCompletableFuture().join())
+                .topics()
+                .getFirst()
+                .partitions()
+                .getFirst();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, ''", "false, a", "false, ''"})
+    void noReplicaServesAConsumerWithoutTheRightToRead(boolean leader, String rack) {
         if (leader) {
             lead(6);
         } else {
             followWithLease();
-            body.setRackId("a");
         }
+        body.setRackId(rack);
         deny(AclOperation.READ);
 
         assertThat(fetch(0, -1, -1)).isEqualTo("TOPIC_AUTHORIZATION_FAILED");
@@ -316,7 +395,7 @@ class FetchRulesTest {
         ListOffsetsTopic topic = new ListOffsetsTopic().setName("t");
         LongStream.of(times).forEach(time -> topic.partitions().add(new ListOffsetsPartition().setTimestamp(time)));
         ListOffsetsResponseData response =
-                (ListOffsetsResponseData) new OffsetsHandler(partitions(), disks, timer, 1 << 20)
+                (ListOffsetsResponseData) offsets()
                         .listOffsets(
                                 request(
                                         new ListOffsetsRequestData()
