@@ -1,5 +1,9 @@
 package io.kagami.broker;
 
+import org.apache.kafka.common.acl.AclBindingFilter;
+import org.apache.kafka.common.requests.DeleteAclsRequest;
+import org.apache.kafka.common.message.DeleteAclsResponseData;
+import org.apache.kafka.common.message.DeleteAclsRequestData;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.config.BrokerConfigReader;
@@ -141,6 +145,19 @@ class ListenerRulesTest {
         assertThat(((RemoveRaftVoterResponseData)
                                 controller.call(ApiKeys.REMOVE_RAFT_VOTER, 0, new RemoveRaftVoterRequestData()))
                         .errorCode())
+                .isEqualTo(DENIED);
+    }
+
+    @Test
+    void theControllerListenerServesAclsOnlyToThoseWhoMayChangeThem() throws IOException {
+        DeleteAclsRequestData all = new DeleteAclsRequestData()
+                .setFilters(List.of(DeleteAclsRequest.deleteAclsFilter(AclBindingFilter.ANY)));
+        allowOnlyOnCluster(AclOperation.ALTER);
+        assertThat(((DeleteAclsResponseData) controller.call(ApiKeys.DELETE_ACLS, 3, all)).filterResults().getFirst().matchingAcls())
+                .hasSize(1);
+
+        allowOnlyOnCluster(AclOperation.DESCRIBE);
+        assertThat(((DeleteAclsResponseData) controller.call(ApiKeys.DELETE_ACLS, 3, all)).filterResults().getFirst().errorCode())
                 .isEqualTo(DENIED);
     }
 

@@ -27,6 +27,8 @@ public final class ApiVersionsAnswer {
     private static final int NO_NODE = -1;
     /** The features (KIP-584) by name, each with its highest level. */
     public static final SortedMap<String, Short> FEATURES = Collections.unmodifiableSortedMap(new TreeMap<>(Map.of(
+            "eligible.leader.replicas.version",
+            (short) 1,
             "group.version",
             (short) 1,
             "share.version",
@@ -39,7 +41,7 @@ public final class ApiVersionsAnswer {
     private ApiVersionsAnswer() {}
 
     /**
-     * Of the features those are reported that say how groups and producers speak: {@code group.version=1} is the consumer protocol
+     * Of the features those are reported that say how elections, groups and producers work: {@code group.version=1} is the consumer protocol
      * (KIP-848), {@code transaction.version=2} the newer form of the transaction protocol (KIP-890).
      *
      * @param version as requested, even one that we do not speak: that is answered with error 35 and the range of this api, which

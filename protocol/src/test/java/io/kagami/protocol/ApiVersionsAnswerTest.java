@@ -31,7 +31,7 @@ class ApiVersionsAnswerTest {
         assertThat(answer.apiKeys()).hasSize(PUBLIC);
         assertThat(answer.apiKeys().find((short) 0).minVersion()).isZero();
         assertThat(answer.apiKeys().find((short) 0).maxVersion()).isEqualTo((short) 13);
-        assertThat(answer.supportedFeatures()).hasSize(4);
+        assertThat(answer.supportedFeatures()).hasSize(5);
         assertThat(answer.finalizedFeatures().find("group.version").maxVersionLevel())
                 .isEqualTo((short) 1);
         assertThat(answer.finalizedFeatures().find("transaction.version").maxVersionLevel())

@@ -21,7 +21,7 @@ record RangeList(List<ListedRange> ranges) {
                     range.partition(),
                     range.fromOffset(),
                     range.toOffset() - 1,
-                    range.cause() + (range.backup() ? " (backup)" : ""),
+                    range.cause() + (range.backup() ? " (second copy)" : ""),
                     (range.exact() ? "" : "up to ") + Numbers.count(range.records()),
                     Numbers.bytes(range.bytes()),
                     range.id()));

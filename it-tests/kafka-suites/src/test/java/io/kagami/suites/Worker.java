@@ -39,14 +39,17 @@ final class Worker implements AutoCloseable {
     private static final long SILENCE_MINUTES = 6;
 
     private static final Path DISTRIBUTION = Path.of(System.getProperty("kagami.root"), "cli/target/kagami");
+    private static final String OWN_CLASSES = Worker.class.getProtectionDomain().getCodeSource().getLocation().getPath();
     private static final List<String> SHORT_LIVED = List.of(
             "-XX:+UseSerialGC",
-            "-XX:TieredStopAtLevel=1",
+            // Only the cryptography repays the optimizing compiler.
+            "-XX:+UnlockDiagnosticVMOptions",
+            "-XX:CompilerDirectivesFile=" + OWN_CLASSES + "/compiler-directives.json",
+            "-XX:-DisplayVMOutput",
             "-XX:-UsePerfData",
             "-Xmx2g",
             "-Xmn128m",
             "-XX:+ExitOnOutOfMemoryError",
-            "-XX:+DisplayVMOutputToStderr",
             "-Xlog:disable",
             "--enable-native-access=ALL-UNNAMED",
             "--sun-misc-unsafe-memory-access=allow",
@@ -110,6 +113,7 @@ final class Worker implements AutoCloseable {
                 "-ea",
                 "-XX:+EnableDynamicAgentLoading",
                 "-Djdk.attach.allowAttachSelf=true",
+                "--add-exports=java.security.jgss/sun.security.krb5=ALL-UNNAMED",
                 "-D" + Runner.PATCHED + "=" + release.equals(Suite.LATEST),
                 "-Djunit.jupiter.extensions.autodetection.enabled=true",
                 "-Djunit.jupiter.execution.timeout.default=5m"));
@@ -144,7 +148,7 @@ final class Worker implements AutoCloseable {
                                 "-D" + Nodes.PLUGINS + "="
                                         + kafka.stream()
                                                 .filter(jar -> jar.matches(
-                                                        ".*/(kafka_|kafka-server|kafka-tools|scala-library|junit-jupiter-api|opentest4j)[^/]*"))
+                                                        ".*/(kafka(?!-clients-[\\d.]+jar)|scala-|junit-jupiter-api|junit-platform-commons|opentest4j)[^/]*"))
                                                 .collect(Collectors.joining(",")),
                                 KagamiHost.class.getName());
                 });
@@ -155,11 +159,10 @@ final class Worker implements AutoCloseable {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(SHORT_LIVED);
-        String own = Worker.class.getProtectionDomain().getCodeSource().getLocation().getPath();
         command.addAll(List.of(
                 "-Djava.io.tmpdir=" + Files.createDirectories(directory.resolve("tmp")),
                 "-cp",
-                own + File.pathSeparator + String.join(File.pathSeparator, jars)));
+                OWN_CLASSES + File.pathSeparator + String.join(File.pathSeparator, jars)));
         return command;
     }
 

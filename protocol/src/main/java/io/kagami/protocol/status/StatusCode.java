@@ -1134,7 +1134,7 @@ public enum StatusCode {
             "an earlier topic of this name is kept too; this undo leaves it, and a further one would put its records first"),
     UNDO_UNSAVED(
             DIFFERS,
-            "Kagami saves deleted records only if a group has not read them, and has saved none of the partitions {partitions}; if those have lost records too, undo with --to"),
+            "Kagami has saved no deleted records of the partitions {partitions}; if those have lost records too, undo with --to"),
     UNDO_PLACEHOLDERS(
             DIFFERS,
             "the undo writes empty records and removes them again, and cannot see a consumer that uses assign() and would get them",

@@ -31,7 +31,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.utils.Utils;
 
-/** Serves the controller listener: node messages from the start, and the quorum's admin APIs once the metadata is loaded. */
+/** Serves the controller listener: node messages from the start, and the admin APIs of {@code --bootstrap-controller} once the metadata is loaded. */
 final class ControllerApis {
     private static final Set<Short> SASL = Set.of(ApiKeys.SASL_HANDSHAKE.id, ApiKeys.SASL_AUTHENTICATE.id);
     private static final Set<Short> ADMIN = Set.of(
@@ -39,6 +39,16 @@ final class ControllerApis {
             ApiKeys.DESCRIBE_CLUSTER.id,
             ApiKeys.ADD_RAFT_VOTER.id,
             ApiKeys.REMOVE_RAFT_VOTER.id,
+            ApiKeys.UNREGISTER_BROKER.id,
+            ApiKeys.UPDATE_FEATURES.id,
+            ApiKeys.DESCRIBE_CONFIGS.id,
+            ApiKeys.INCREMENTAL_ALTER_CONFIGS.id,
+            ApiKeys.DESCRIBE_ACLS.id,
+            ApiKeys.CREATE_ACLS.id,
+            ApiKeys.DELETE_ACLS.id,
+            ApiKeys.ELECT_LEADERS.id,
+            ApiKeys.LIST_PARTITION_REASSIGNMENTS.id,
+            ApiKeys.ALTER_PARTITION_REASSIGNMENTS.id,
             PrivateApi.START_SCRUB.key(),
             PrivateApi.DESCRIBE_SCRUB.key(),
             PrivateApi.DESCRIBE_NODE_VERSIONS.key());

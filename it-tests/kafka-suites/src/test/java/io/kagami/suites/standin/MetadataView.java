@@ -72,8 +72,7 @@ final class MetadataView {
                 .setBrokerId(broker.nodeId())
                 .setRack(broker.rack())
                 .setFenced(false);
-        node.brokers()
-                .filter(each -> each.id() == broker.nodeId())
+        node.broker(broker.nodeId()).stream()
                 .flatMap(each -> each.ports().entrySet().stream())
                 .forEach(port -> record.endPoints()
                         .add(new RegisterBrokerRecord.BrokerEndpoint()

@@ -1,5 +1,7 @@
 package io.kagami.suites.standin;
 
+import java.util.Comparator;
+import java.util.Optional;
 import io.kagami.suites.host.Nodes;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -113,6 +115,11 @@ final class Node {
         return withRole("broker").filter(Node::isRunning);
     }
 
+    /** It may have stopped. A restart can have made a further one with that ID. */
+    Optional<Node> broker(int wanted) {
+        return withRole("broker").filter(node -> node.id == wanted).max(Comparator.comparing(Node::isRunning));
+    }
+
     private Stream<Node> withRole(String role) {
         return all().stream().filter(node -> node.clusterId.equals(clusterId) && node.is(role));
     }
@@ -158,7 +165,8 @@ final class Node {
     private void configure() throws IOException {
         bindPorts();
         keys.put("cluster.id", clusterId);
-        List<Node> controllers = withRole("controller").toList();
+        // An earlier test may have had the same cluster ID.
+        List<Node> controllers = withRole("controller").filter(node -> node == this || node.running).toList();
         controllers.forEach(controller -> keys.putAll(controller.scramUsers));
         // Kafka's older kit passes the only controller's port beside the configs.
         keys.computeIfPresent(

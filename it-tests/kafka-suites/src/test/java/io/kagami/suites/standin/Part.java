@@ -1,5 +1,7 @@
 package io.kagami.suites.standin;
 
+import org.apache.kafka.server.authorizer.Authorizer;
+import org.apache.kafka.common.internals.Plugin;
 import static net.bytebuddy.matcher.ElementMatchers.isDeclaredBy;
 import static net.bytebuddy.matcher.ElementMatchers.isEquals;
 import static net.bytebuddy.matcher.ElementMatchers.isHashCode;
@@ -56,6 +58,13 @@ record Part(Node node, String name, TopicPartition partition) implements Invocat
         return type.cast(instance);
     }
 
+    static Option<Plugin<Authorizer>> authorizer(Node node) {
+        return Option.apply(
+                node.hasAuthorizer()
+                        ? Plugin.wrapInstance(new Part(node, "authorizer").as(Authorizer.class), null, "")
+                        : null);
+    }
+
     private static Class<?> subclass(Class<?> type) {
         return new ByteBuddy()
                 .subclass(type, ConstructorStrategy.Default.NO_CONSTRUCTORS)
@@ -96,6 +105,7 @@ record Part(Node node, String name, TopicPartition partition) implements Invocat
             case "controller.findTopicIds" -> CompletableFuture.completedFuture(new MetadataView(node).findTopicIds(arguments[1]));
             case "groupCoordinator.groupMetadataTopicConfigs" ->
                 Map.of("cleanup.policy", "compact", "compression.type", "producer", "segment.bytes", "104857600");
+            case "dataPlaneRequestProcessor.authorizerPlugin", "controllerApis.authorizerPlugin" -> authorizer(node);
             case "dataPlaneRequestProcessor.brokerId" -> node.id();
             case "dataPlaneRequestProcessor.isConsumerGroupProtocolEnabled" ->
                 node.config("group.coordinator.rebalance.protocols", "consumer").contains("consumer");

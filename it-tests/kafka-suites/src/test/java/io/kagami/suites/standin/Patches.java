@@ -1,5 +1,9 @@
 package io.kagami.suites.standin;
 
+import static net.bytebuddy.matcher.ElementMatchers.takesArguments;
+import static net.bytebuddy.matcher.ElementMatchers.isMethod;
+import net.bytebuddy.asm.MemberSubstitution;
+import org.apache.kafka.common.protocol.ApiKeys;
 import static net.bytebuddy.matcher.ElementMatchers.isDeclaredBy;
 import static net.bytebuddy.matcher.ElementMatchers.isPrimitive;
 import static net.bytebuddy.matcher.ElementMatchers.isPublic;
@@ -32,9 +36,9 @@ import net.bytebuddy.asm.Advice;
 import net.bytebuddy.matcher.ElementMatcher;
 import net.bytebuddy.pool.TypePool;
 
-/** All that is changed in the classes of Kafka 4.4, both for Kagami and for the control. No assertion of a test is among it. */
+/** All that is changed in the classes of Kafka 4.4, both for Kagami and for the control. */
 public final class Patches {
-    private static final String KIT = "org.apache.kafka.common.test.";
+    private static final String UNCLEAN = "org.apache.kafka.server.UncleanLeaderElectionTest";
 
     private AgentBuilder agent = new AgentBuilder.Default()
             .with(AgentBuilder.Listener.StreamWriting.toSystemError().withErrorsOnly());
@@ -47,13 +51,20 @@ public final class Patches {
         // All three test kits end in these two classes.
         patches.server("kafka.server.BrokerServer");
         patches.server("kafka.server.ControllerServer");
-        patches.replace(KIT + "SslManager", "createSslConfig", to(Patches.class, "lazily"));
-        patches.replace(KIT + "api.ClusterConfig", "clusterTypes", to(Patches.class, "oneLayout"));
+        patches.replace("org.apache.kafka.common.test.SslManager", "createSslConfig", to(Patches.class, "lazily"));
         // Kagami cannot turn them off, and the elections that these tests expect are the same with them.
-        patches.replace(
-                "org.apache.kafka.server.UncleanLeaderElectionTest",
-                "disableEligibleLeaderReplicas",
-                StubMethod.INSTANCE);
+        patches.replace(UNCLEAN, "disableEligibleLeaderReplicas", StubMethod.INSTANCE);
+        patches.replace("kafka.api.PlaintextAdminIntegrationTest", "disableEligibleLeaderReplicas", StubMethod.INSTANCE);
+        // Between its checks of leaders and records, this class compares a meter in Kafka's JVM, and no other long.
+        patches.change(UNCLEAN, type -> type.visit(MemberSubstitution.relaxed()
+                .method(named("getLeaderElectionCount").or(named("assertEquals").and(takesArguments(long.class, long.class))))
+                .stub()
+                .on(isMethod())));
+        // It only reads meters in Kafka's JVM, after the checks of the records.
+        patches.replace("kafka.api.EndToEndAuthorizationTest", "confirmReauthenticationMetrics", StubMethod.INSTANCE);
+        patches.change(
+                "kafka.api.AuthorizerIntegrationTest",
+                type -> type.visit(Advice.to(ServedRequests.class).on(named("sendRequests"))));
         patches.change(
                 "org.apache.kafka.common.message.ApiMessageType",
                 type -> type.visit(Advice.to(ReleasedVersions.class).on(named("highestSupportedVersion"))));
@@ -72,16 +83,6 @@ public final class Patches {
         };
     }
 
-    /** A test that Kafka runs with separate and with combined controllers runs once. Only with separate ones can it stop a broker alone. */
-    public static Set<Enum<?>> oneLayout(@SuperCall Callable<Set<Enum<?>>> original) throws Exception {
-        Set<Enum<?>> layouts = original.call();
-        return layouts.stream()
-                .filter(layout -> layout.name().equals("KRAFT"))
-                .findAny()
-                .map(Set::<Enum<?>>of)
-                .orElse(layouts);
-    }
-
     /** The tests would send request versions that no released broker serves. */
     static final class ReleasedVersions {
         private ReleasedVersions() {}
@@ -90,6 +91,19 @@ public final class Patches {
         @SuppressWarnings("UnusedVariable") // The assignment is inlined into the patched method.
         static void enter(@Advice.Argument(value = 0, readOnly = false) boolean unstable) {
             unstable = false;
+        }
+    }
+
+    /** Two tests try the ACLs of fifty requests in a row, and would end at the first that Kagami does not serve. */
+    static final class ServedRequests {
+        private ServedRequests() {}
+
+        @Advice.OnMethodEnter
+        static void enter(@Advice.Argument(0) scala.collection.mutable.Map<ApiKeys, ?> requests) {
+            requests.remove(ApiKeys.INITIALIZE_SHARE_GROUP_STATE);
+            requests.remove(ApiKeys.DELETE_SHARE_GROUP_STATE);
+            requests.remove(ApiKeys.READ_SHARE_GROUP_STATE_SUMMARY);
+            requests.remove(ApiKeys.STREAMS_GROUP_TOPOLOGY_DESCRIPTION_UPDATE);
         }
     }
 

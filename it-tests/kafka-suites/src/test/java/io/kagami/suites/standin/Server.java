@@ -51,11 +51,7 @@ final class Server {
             case "clusterId" -> node.clusterId();
             case "brokerState" -> node.isRunning() ? BrokerState.RUNNING : BrokerState.NOT_RUNNING;
             case "boundPort" -> node.port((ListenerName) arguments[0]);
-            case "authorizerPlugin" ->
-                Option.apply(
-                        node.hasAuthorizer()
-                                ? Plugin.wrapInstance(new Part(node, "authorizer").as(Authorizer.class), null, "")
-                                : null);
+            case "authorizerPlugin" -> Part.authorizer(node);
             default -> {
                 Object own = original.call();
                 yield own != null ? own : new Part(node, method).as(type);

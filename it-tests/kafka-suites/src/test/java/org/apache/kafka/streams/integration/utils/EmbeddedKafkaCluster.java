@@ -1,5 +1,6 @@
 package org.apache.kafka.streams.integration.utils;
 
+import java.util.concurrent.CompletionException;
 import static org.awaitility.Awaitility.await;
 
 import io.kagami.suites.standin.PlainCluster;
@@ -94,13 +95,10 @@ public final class EmbeddedKafkaCluster {
     public void createTopic(String name, int partitions, int replicas, Map<String, String> configs) {
         get(admin.createTopics(List.of(new NewTopic(name, partitions, (short) replicas).configs(configs)))
                 .all());
-        until(() -> getAllTopicsInCluster().contains(name));
-        // The client retries until each leader serves.
-        get(admin.listOffsets(IntStream.range(0, partitions)
-                        .boxed()
-                        .collect(Collectors.toMap(
-                                number -> new TopicPartition(name, number), number -> OffsetSpec.latest())))
-                .all());
+        Map<TopicPartition, OffsetSpec> ends = IntStream.range(0, partitions)
+                .boxed()
+                .collect(Collectors.toMap(number -> new TopicPartition(name, number), number -> OffsetSpec.latest()));
+        until(() -> get(admin.listOffsets(ends).all()).size() == partitions);
     }
 
     public void deleteTopic(String name) {
@@ -150,9 +148,11 @@ public final class EmbeddedKafkaCluster {
         return own;
     }
 
+    /** A request fails while its broker lacks the latest metadata. */
     private static void until(Callable<Boolean> condition) {
         await().dontCatchUncaughtExceptions()
-                .pollInSameThread()
+                .ignoreException(CompletionException.class)
+.pollInSameThread()
                 .pollDelay(Duration.ZERO)
                 .atMost(Duration.ofMinutes(1))
                 .until(condition);
