@@ -72,7 +72,7 @@ final class SuiteRun {
         Queue<Result> results = new ConcurrentLinkedQueue<>();
         Callable<Void> work = () -> {
             try (Worker worker =
-                    new Worker(broker, suite.release(), directory.resolve("worker-" + workers.incrementAndGet()))) {
+                    new Worker(broker, suite, directory.resolve("worker-" + workers.incrementAndGet()))) {
                 for (Task task = open.poll(); task != null; task = open.poll()) {
                     worker.run(task, result -> {
                         results.add(result);

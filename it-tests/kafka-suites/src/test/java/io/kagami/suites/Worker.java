@@ -42,10 +42,6 @@ final class Worker implements AutoCloseable {
     private static final String OWN_CLASSES = Worker.class.getProtectionDomain().getCodeSource().getLocation().getPath();
     private static final List<String> SHORT_LIVED = List.of(
             "-XX:+UseSerialGC",
-            // Only the cryptography repays the optimizing compiler.
-            "-XX:+UnlockDiagnosticVMOptions",
-            "-XX:CompilerDirectivesFile=" + OWN_CLASSES + "/compiler-directives.json",
-            "-XX:-DisplayVMOutput",
             "-XX:-UsePerfData",
             "-Xmx2g",
             "-Xmn128m",
@@ -57,16 +53,15 @@ final class Worker implements AutoCloseable {
             "-Dlog4j2.configurationFile=log4j2-suites.properties");
 
     private final Broker broker;
-    private final String release;
+    private final Suite suite;
     private final Path directory;
 
     /** Null unless it runs. */
     private Process runner;
 
-    /** @param release of the tests */
-    Worker(Broker broker, String release, Path directory) {
+    Worker(Broker broker, Suite suite, Path directory) {
         this.broker = broker;
-        this.release = release;
+        this.suite = suite;
         this.directory = directory.toAbsolutePath();
     }
 
@@ -108,13 +103,13 @@ final class Worker implements AutoCloseable {
     private Process start() throws IOException {
         List<String> command = new ArrayList<>(
                 List.of("unshare", "--net", "--map-root-user", "sh", "-c", "ip link set lo up && exec \"$@\"", "sh"));
-        command.addAll(java(jars(release)));
+        command.addAll(java(jars(suite.release())));
         command.addAll(List.of(
                 "-ea",
                 "-XX:+EnableDynamicAgentLoading",
                 "-Djdk.attach.allowAttachSelf=true",
                 "--add-exports=java.security.jgss/sun.security.krb5=ALL-UNNAMED",
-                "-D" + Runner.PATCHED + "=" + release.equals(Suite.LATEST),
+                "-D" + Runner.PATCHED + "=" + suite.release().equals(Suite.LATEST),
                 "-Djunit.jupiter.extensions.autodetection.enabled=true",
                 "-Djunit.jupiter.execution.timeout.default=5m"));
         List.of("lang", "util", "io", "nio")
@@ -159,6 +154,14 @@ final class Worker implements AutoCloseable {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(SHORT_LIVED);
+        // Only cryptography repays the optimizing compiler.
+        command.addAll(
+                suite.name().equals("security")
+                        ? List.of(
+                                "-XX:+UnlockDiagnosticVMOptions",
+                                "-XX:-DisplayVMOutput",
+                                "-XX:CompilerDirectivesFile=" + OWN_CLASSES + "/compiler-directives.json")
+                        : List.of("-XX:TieredStopAtLevel=1"));
         command.addAll(List.of(
                 "-Djava.io.tmpdir=" + Files.createDirectories(directory.resolve("tmp")),
                 "-cp",

@@ -157,6 +157,14 @@ final class Node {
         }
     }
 
+    /** Kafka's kit would keep the controller of a combined node running, which no real node can. The other brokers may depend on it. */
+    void stopBroker() throws InterruptedException {
+        if (is("controller") && withRole("controller").count() == 1 && withRole("broker").count() > 1) {
+            throw new Inside("the broker of a combined node without its controller");
+        }
+        stop();
+    }
+
     void stop() throws InterruptedException {
         running = false;
         Nodes.stop(file);

@@ -118,7 +118,7 @@ record Part(Node node, String name, TopicPartition partition) implements Invocat
                         .getConstructor(long.class)
                         .newInstance(node.probe().quorum().highWatermark());
             case "loader.lastAppliedOffset" -> fetchedMetadata() - 1;
-            // The helpers search these for the files of a deleted topic, which are Kafka's own.
+            // The helpers search these for the files of a deleted topic, whose names are Kafka's own.
             case "logManager.liveLogDirs" -> List.of();
             case "replicaManager.onlinePartition" -> replica(method, "partition", (TopicPartition) arguments[0]);
             case "replicaManager.localLog", "replicaManager.getLog", "logManager.getLog" ->

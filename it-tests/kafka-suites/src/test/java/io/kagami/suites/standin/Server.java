@@ -43,7 +43,12 @@ final class Server {
                 yield null;
             }
             case "shutdown" -> {
-                node.stop();
+                // The kit ends a cluster on its own threads.
+                if (server instanceof BrokerServer && !Thread.currentThread().getName().startsWith("kafka-cluster-test-kit")) {
+                    node.stopBroker();
+                } else {
+                    node.stop();
+                }
                 yield null;
             }
             case "awaitShutdown" -> null;
