@@ -23,7 +23,7 @@ public final class HousekeepingLoop implements AutoCloseable {
     private static final long FULL_RETENTION_EVERY_MS = 5_000;
     private static final long REMOVE_EVERY_MS = 1_000;
     private static final long EXPIRE_EVERY_MS = 600_000;
-    private static final long EXPIRE_EVERY_MS_MIN = 10_000;
+    private static final long EXPIRE_EVERY_MS_MIN = 1_000;
     private static final long EVICTION_WARNING_EVERY_MS = 60_000;
     private static final long FLUSH_EVERY_MS = 500;
     private static final long HEAL_EVERY_MS = 3_000;
@@ -54,7 +54,7 @@ public final class HousekeepingLoop implements AutoCloseable {
         every(WATERMARKS_EVERY_MS, "Checkpointing the high watermarks", checkpointWatermarks);
         every(ROLL_EVERY_MS, "rolling segments", () -> partitions.upkeep().rollDue(clock.millis()));
         every(
-                Math.max(EXPIRE_EVERY_MS_MIN, Math.min(EXPIRE_EVERY_MS, producerExpiryMs)),
+                Math.max(EXPIRE_EVERY_MS_MIN, Math.min(EXPIRE_EVERY_MS, producerExpiryMs / 10)),
                 "forgetting idle producers",
                 () -> partitions.upkeep().expireProducers(settled.millis()));
         every(EVICTION_WARNING_EVERY_MS, "Reporting evicted producers", ProducerMemory.PROCESS::warnIfEvicted);

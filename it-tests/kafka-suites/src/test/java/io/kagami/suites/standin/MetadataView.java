@@ -82,6 +82,7 @@ final class MetadataView {
         delta.replay(record);
     }
 
+    /** Without eligible leader replicas, which some tests try to turn off, the last replica would stay in the ISR. */
     private void addTopic(MetadataResponseTopic topic) {
         delta.replay(new TopicRecord().setName(topic.name()).setTopicId(topic.topicId()));
         topic.partitions()
@@ -91,7 +92,9 @@ final class MetadataView {
                         .setLeader(partition.leaderId())
                         .setLeaderEpoch(partition.leaderEpoch())
                         .setReplicas(partition.replicaNodes())
-                        .setIsr(partition.isrNodes())));
+                        .setIsr(partition.isrNodes().isEmpty()
+                                ? node.probe().eligibleReplicas(topic.name(), partition.partitionIndex())
+                                : partition.isrNodes())));
     }
 
     /** Only those that are set on the resource itself. */

@@ -1,5 +1,7 @@
 package io.kagami.suites.standin;
 
+import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData;
+import org.apache.kafka.common.message.DescribeTopicPartitionsRequestData;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -76,6 +78,15 @@ record Probe(int port, boolean logsIn) {
                 .flatMap(topic -> topic.partitions().stream())
                 .filter(each -> each.partitionIndex() == partition.partition())
                 .findAny();
+    }
+
+    List<Integer> eligibleReplicas(String topic, int partition) {
+        DescribeTopicPartitionsRequestData request = new DescribeTopicPartitionsRequestData()
+                .setTopics(List.of(new DescribeTopicPartitionsRequestData.TopicRequest().setName(topic)));
+        return ask(request, DescribeTopicPartitionsResponseData.class).topics().find(topic).partitions().stream()
+                .filter(each -> each.partitionIndex() == partition && each.eligibleLeaderReplicas() != null)
+                .flatMap(each -> each.eligibleLeaderReplicas().stream())
+                .toList();
     }
 
     long offset(TopicPartition partition, long timestamp, int replicaId, IsolationLevel isolation) {
