@@ -4,7 +4,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.kagami</groupId>
   <artifactId>kagami</artifactId>
-  <version>0.10.0</version>
+  <version>0.11.0</version>
   <packaging>pom</packaging>
   <name>Kagami</name>
   <description>A standalone Kafka-wire-compatible mirroring broker</description>

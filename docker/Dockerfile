@@ -1,4 +1,4 @@
-# Kagami from a checkout: docker build -f docker/Dockerfile --build-arg COMMIT=$(git rev-parse HEAD) -t kagami:0.10.0 .
+# Kagami from a checkout: docker build -f docker/Dockerfile --build-arg COMMIT=$(git rev-parse HEAD) -t kagami:0.11.0 .
 FROM maven:3.10-eclipse-temurin-25 AS build
 WORKDIR /src
 COPY . .
@@ -21,7 +21,7 @@ COPY docker/entrypoint.sh /entrypoint.sh
 COPY docker/healthcheck.sh /healthcheck.sh
 ARG COMMIT=unknown
 LABEL org.opencontainers.image.title="Kagami" \
-      org.opencontainers.image.version="0.10.0" \
+      org.opencontainers.image.version="0.11.0" \
       org.opencontainers.image.revision="$COMMIT"
 ENV PATH=/opt/kagami/bin:$PATH
 USER kagami

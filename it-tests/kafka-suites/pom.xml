@@ -3,7 +3,7 @@
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
   <parent>
-    <groupId>io.kagami</groupId><artifactId>kagami</artifactId><version>0.10.0</version>
+    <groupId>io.kagami</groupId><artifactId>kagami</artifactId><version>0.11.0</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>kafka-suites</artifactId>
