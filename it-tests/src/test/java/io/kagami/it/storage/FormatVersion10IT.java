@@ -2,7 +2,7 @@ package io.kagami.it.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.it.support.Cli;
+import io.kagami.it.push.MoveRun;
 import io.kagami.it.support.Eventually;
 import io.kagami.it.support.Fill;
 import io.kagami.it.support.FormatFixtures;
@@ -11,16 +11,12 @@ import io.kagami.it.support.KagamiProcess;
 import io.kagami.it.support.Operator;
 import io.kagami.it.support.Reading;
 import io.kagami.log.OffsetTable;
-import io.kagami.protocol.JsonText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
 
 /** Opens the fixtures of format version 10. The README beside them describes their content. */
@@ -34,7 +30,10 @@ class FormatVersion10IT {
                 KagamiProcess kagami = FormatFixtures.open(10, "standby")) {
             assertContent(kagami);
             FormatFixtures.assertContinues(source, kagami, "dr", "undone");
-            Eventually.succeeds(SOON, () -> assertThat(keptCauses(kagami)).containsEntry("shortened", "CONFIG_HELD"));
+            Eventually.succeeds(
+                    SOON,
+                    () -> assertThat(FormatFixtures.keptCauses(kagami, "dr"))
+                            .containsEntry("shortened", "CONFIG_HELD"));
             FormatFixtures.pointAt(source, kagami, "eu");
             Fill.one(source.bootstrap(), "running");
             Eventually.succeeds(
@@ -62,11 +61,7 @@ class FormatVersion10IT {
     @Test
     void theLastPointIsRecovered() throws IOException {
         try (KagamiProcess kagami = FormatFixtures.emptyNode("format-10-recovered")) {
-            Path bucket = kagami.dir().resolve("bucket");
-            FormatFixtures.unzip(10, "bucket", bucket);
-            kagami.configure("bucket.url", "file:" + bucket);
-            Cli.kagami("bucket", "recover", "--config=" + kagami.configFile()).ok();
-            kagami.start();
+            FormatFixtures.recover(10, kagami);
             assertContent(kagami);
         }
     }
@@ -79,13 +74,9 @@ class FormatVersion10IT {
             Path move = target.dir().resolve("move");
             FormatFixtures.unzip(10, "move", move);
             Fill.one(source.bootstrap(), "paused");
-            Cli.kagami(
-                            "move",
-                            "--from=" + source.bootstrap(),
-                            "--to=" + target.bootstrap(),
-                            "--dir=" + move,
-                            "--finish")
-                    .ok();
+            new MoveRun(move)
+                    .run("--from=" + source.bootstrap(), "--to=" + target.bootstrap(), "--finish")
+                    .finished();
             assertThat(Reading.values(target, "paused", "read_committed")).containsExactly("a", "b", "c", "served");
         }
     }
@@ -97,24 +88,13 @@ class FormatVersion10IT {
                 assertThat(Reading.values(kagami, topic, "read_committed")).containsExactly("a", "b", "c");
             }
             assertThat(Fill.get(admin.listTopics().names())).doesNotContain("accepted");
-            assertThat(Fill.get(admin.listConsumerGroupOffsets("billing").partitionsToOffsetAndMetadata())
-                            .get(new TopicPartition("eu.running", 0))
-                            .offset())
+            assertThat(FormatFixtures.committed(kagami, "billing", "eu.running"))
                     .isEqualTo(2);
             assertThat(operator.receipts("undone")).hasSize(2);
             assertThat(operator.ledger("accepted")).anyMatch(entry -> entry.containsValue("ACCEPTED"));
         }
-        assertThat(keptCauses(kagami)).containsOnlyKeys("deleted", "shortened").containsEntry("deleted", "DELETED");
-    }
-
-    private static Map<String, String> keptCauses(KagamiProcess kagami) {
-        Map<String, String> causes = new HashMap<>();
-        Map<?, ?> kept = (Map<?, ?>)
-                JsonText.read(kagami.mirrors("kept", "dr", "--json").ok().out());
-        for (Object each : (List<?>) kept.get("items")) {
-            Map<?, ?> item = (Map<?, ?>) each;
-            causes.put((String) item.get("topic"), (String) item.get("cause"));
-        }
-        return causes;
+        assertThat(FormatFixtures.keptCauses(kagami, "dr"))
+                .containsOnlyKeys("deleted", "shortened")
+                .containsEntry("deleted", "DELETED");
     }
 }
