@@ -38,7 +38,7 @@ class HouseRulesTest {
     @Test
     void theTreeIsSeen() {
         assertThat(Checkout.files(".java")).hasSizeGreaterThan(40);
-        assertThat(Checkout.files("pom.xml")).hasSize(Checkout.MODULES.size() + 5);
+        assertThat(Checkout.files("pom.xml")).hasSize(Checkout.MODULES.size() + 6);
     }
 
     @Test

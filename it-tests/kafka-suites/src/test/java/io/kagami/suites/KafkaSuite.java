@@ -23,7 +23,6 @@ abstract class KafkaSuite {
     private static final String CLASSES = System.getProperty("suites.classes", ".*");
     private static final String METHODS = System.getProperty("suites.methods");
     private static final boolean WITH_GAPS = Boolean.getBoolean("suites.gaps") || METHODS != null;
-    private static final boolean CONTROL = Boolean.parseBoolean(System.getProperty("suites.control", "true"));
 
     private final Suite suite;
 
@@ -38,7 +37,7 @@ abstract class KafkaSuite {
                 .toList();
         List<Result> results = new SuiteRun(suite, BROKER)
                 .run(classes.stream().map(KafkaSuite::task).toList());
-        List<Result> control = BROKER == Broker.KAGAMI && CONTROL
+        List<Result> control = BROKER == Broker.KAGAMI
                 ? new SuiteRun(suite, Broker.KAFKA).run(SuiteRun.failed(results))
                 : List.of();
         System.out.println(suite.name() + ": " + counts(results) + "; of those that failed, on Kafka: " + counts(control));

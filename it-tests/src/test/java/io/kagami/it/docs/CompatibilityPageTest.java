@@ -1,5 +1,6 @@
 package io.kagami.it.docs;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.it.support.Checkout;
 import io.kagami.protocol.Api;
 import io.kagami.protocol.ApiTable;
@@ -47,24 +48,10 @@ class CompatibilityPageTest {
     }
 
     @Test
-    void everySectionOnLimitsIsLinked() throws IOException {
+    void onlyTheOverviewListsLimits() {
         Path docs = Checkout.root().resolve("docs");
-        List<List<String>> rows = new ArrayList<>();
-        for (Path file : Checkout.files(".md")) {
-            String text = file.startsWith(docs) ? Checkout.read(file) : "";
-            Path target = docs.resolve("reference").relativize(file);
-            String links = LIMITS.matcher(text)
-                    .results()
-                    .map(heading -> "[" + heading.group(1) + "](" + target + "#" + anchor(heading.group(1)) + ")")
-                    .collect(Collectors.joining(", "));
-            if (!links.isEmpty()) {
-                rows.add(List.of(text.substring("# ".length(), text.indexOf('\n')), links));
-            }
-        }
-        GeneratedPage.assertCurrent(PAGE, page -> GeneratedPage.withRows(page, "| Page | Sections |", rows));
-    }
-
-    private static String anchor(String heading) {
-        return heading.toLowerCase(Locale.ROOT).replaceAll("[^\\w -]", "").replace(' ', '-');
+        assertThat(Checkout.files(".md"))
+                .filteredOn(page -> page.startsWith(docs) && LIMITS.matcher(Checkout.read(page)).find())
+                .containsExactly(docs.resolve("overview.md"));
     }
 }
