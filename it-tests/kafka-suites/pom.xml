@@ -10,6 +10,11 @@
   <name>Kagami under Kafka's tests</name>
   <description>Runs Apache Kafka's own integration tests against Kagami</description>
 
+  <properties>
+    <!-- -classfile: Byte Buddy's classes have annotations whose types it does not ship -->
+    <javac.warnings>-Xlint:all,-processing,-path,-classfile</javac.warnings>
+  </properties>
+
   <dependencies>
     <dependency><groupId>io.kagami</groupId><artifactId>cli</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.kagami</groupId><artifactId>broker</artifactId><scope>test</scope></dependency>

@@ -49,28 +49,42 @@ class KafkaSettingsBrokerTest {
                 "metrics.listener=",
                 "transaction.state.log.num.partitions=1",
                 setting);
-        broker = Broker.start(BrokerConfigReader.parse(config, "test.properties"), InstantSource.system(), (what, failure) -> {
-            throw new AssertionError(what, failure);
-        });
+        broker = Broker.start(
+                BrokerConfigReader.parse(config, "test.properties"), InstantSource.system(), (what, failure) -> {
+                    throw new AssertionError(what, failure);
+                });
         client = new RawClient(broker.addresses().get("PLAINTEXT"));
     }
 
     @ParameterizedTest
     @CsvSource({"'classic,streams', true, false", "'CLASSIC, consumer, share', false, true"})
-    void aGroupProtocolThatIsTurnedOffIsRefused(String protocols, boolean consumerRefused, boolean streamsRefused) throws IOException {
+    void aGroupProtocolThatIsTurnedOffIsRefused(String protocols, boolean consumerRefused, boolean streamsRefused)
+            throws IOException {
         start("group.coordinator.rebalance.protocols=" + protocols);
 
         List<Short> consumer = List.of(
-                ((ConsumerGroupHeartbeatResponseData) client.call(1, new ConsumerGroupHeartbeatRequestData())).errorCode(),
-                ((ConsumerGroupDescribeResponseData) client.call(1, new ConsumerGroupDescribeRequestData().setGroupIds(List.of("g"))))
-                        .groups().getFirst().errorCode());
+                ((ConsumerGroupHeartbeatResponseData) client.call(1, new ConsumerGroupHeartbeatRequestData()))
+                        .errorCode(),
+                ((ConsumerGroupDescribeResponseData)
+                                client.call(1, new ConsumerGroupDescribeRequestData().setGroupIds(List.of("g"))))
+                        .groups()
+                        .getFirst()
+                        .errorCode());
         List<Short> streams = List.of(
-                ((StreamsGroupHeartbeatResponseData) client.call(0, new StreamsGroupHeartbeatRequestData())).errorCode(),
-                ((StreamsGroupDescribeResponseData) client.call(0, new StreamsGroupDescribeRequestData().setGroupIds(List.of("g"))))
-                        .groups().getFirst().errorCode());
+                ((StreamsGroupHeartbeatResponseData) client.call(0, new StreamsGroupHeartbeatRequestData()))
+                        .errorCode(),
+                ((StreamsGroupDescribeResponseData)
+                                client.call(0, new StreamsGroupDescribeRequestData().setGroupIds(List.of("g"))))
+                        .groups()
+                        .getFirst()
+                        .errorCode());
 
-        assertThat(consumer).map(code -> code == Errors.UNSUPPORTED_VERSION.code()).containsOnly(consumerRefused);
-        assertThat(streams).map(code -> code == Errors.UNSUPPORTED_VERSION.code()).containsOnly(streamsRefused);
+        assertThat(consumer)
+                .map(code -> code == Errors.UNSUPPORTED_VERSION.code())
+                .containsOnly(consumerRefused);
+        assertThat(streams)
+                .map(code -> code == Errors.UNSUPPORTED_VERSION.code())
+                .containsOnly(streamsRefused);
     }
 
     @Test
@@ -78,12 +92,15 @@ class KafkaSettingsBrokerTest {
         start("transactional.id.expiration.ms=200");
         await().until(() -> {
             client.call(3, new FindCoordinatorRequestData().setKey("tx").setKeyType((byte) 1));
-            InitProducerIdRequestData init = new InitProducerIdRequestData().setTransactionalId("tx").setTransactionTimeoutMs(10_000);
+            InitProducerIdRequestData init =
+                    new InitProducerIdRequestData().setTransactionalId("tx").setTransactionTimeoutMs(10_000);
             return ((InitProducerIdResponseData) client.call(4, init)).errorCode() == 0;
         });
 
         await().untilAsserted(() -> assertThat(
-                ((ListTransactionsResponseData) client.call(2, new ListTransactionsRequestData())).transactionStates()).isEmpty());
+                        ((ListTransactionsResponseData) client.call(2, new ListTransactionsRequestData()))
+                                .transactionStates())
+                .isEmpty());
     }
 
     @ParameterizedTest
@@ -91,8 +108,11 @@ class KafkaSettingsBrokerTest {
     void aQuotaFilterCannotHaveAnAddressBesideAUser(String type, Errors expected) throws IOException {
         start("");
         DescribeClientQuotasRequestData request = new DescribeClientQuotasRequestData()
-                .setComponents(List.of(new ComponentData().setEntityType("user").setMatch("a"), new ComponentData().setEntityType(type).setMatch("b")));
+                .setComponents(List.of(
+                        new ComponentData().setEntityType("user").setMatch("a"),
+                        new ComponentData().setEntityType(type).setMatch("b")));
 
-        assertThat(((DescribeClientQuotasResponseData) client.call(1, request)).errorCode()).isEqualTo(expected.code());
+        assertThat(((DescribeClientQuotasResponseData) client.call(1, request)).errorCode())
+                .isEqualTo(expected.code());
     }
 }

@@ -1,9 +1,5 @@
 package io.kagami.broker;
 
-import org.apache.kafka.common.acl.AclBindingFilter;
-import org.apache.kafka.common.requests.DeleteAclsRequest;
-import org.apache.kafka.common.message.DeleteAclsResponseData;
-import org.apache.kafka.common.message.DeleteAclsRequestData;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.config.BrokerConfigReader;
@@ -20,6 +16,7 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
+import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.config.ConfigResource;
@@ -27,6 +24,8 @@ import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.CreateAclsRequestData;
 import org.apache.kafka.common.message.CreateAclsRequestData.AclCreation;
 import org.apache.kafka.common.message.CreateAclsResponseData;
+import org.apache.kafka.common.message.DeleteAclsRequestData;
+import org.apache.kafka.common.message.DeleteAclsResponseData;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
 import org.apache.kafka.common.message.DescribeClusterResponseData;
 import org.apache.kafka.common.message.DescribeQuorumRequestData;
@@ -40,6 +39,7 @@ import org.apache.kafka.common.message.RemoveRaftVoterRequestData;
 import org.apache.kafka.common.message.RemoveRaftVoterResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.DeleteAclsRequest;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.Resource;
 import org.apache.kafka.common.resource.ResourceType;
@@ -153,11 +153,17 @@ class ListenerRulesTest {
         DeleteAclsRequestData all = new DeleteAclsRequestData()
                 .setFilters(List.of(DeleteAclsRequest.deleteAclsFilter(AclBindingFilter.ANY)));
         allowOnlyOnCluster(AclOperation.ALTER);
-        assertThat(((DeleteAclsResponseData) controller.call(ApiKeys.DELETE_ACLS, 3, all)).filterResults().getFirst().matchingAcls())
+        assertThat(((DeleteAclsResponseData) controller.call(ApiKeys.DELETE_ACLS, 3, all))
+                        .filterResults()
+                        .getFirst()
+                        .matchingAcls())
                 .hasSize(1);
 
         allowOnlyOnCluster(AclOperation.DESCRIBE);
-        assertThat(((DeleteAclsResponseData) controller.call(ApiKeys.DELETE_ACLS, 3, all)).filterResults().getFirst().errorCode())
+        assertThat(((DeleteAclsResponseData) controller.call(ApiKeys.DELETE_ACLS, 3, all))
+                        .filterResults()
+                        .getFirst()
+                        .errorCode())
                 .isEqualTo(DENIED);
     }
 

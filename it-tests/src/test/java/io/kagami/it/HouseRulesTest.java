@@ -154,16 +154,19 @@ class HouseRulesTest {
                 .results()
                 .map(row -> row.group(1))
                 .toList();
-        assertThat(listed).hasSizeGreaterThan(30).doesNotHaveDuplicates().allSatisfy(row -> assertThat(tests)
-                .contains("void " + row + "_"));
+        assertThat(listed)
+                .hasSizeGreaterThan(30)
+                .doesNotHaveDuplicates()
+                .allSatisfy(row -> assertThat(tests).contains("void " + row + "_"));
     }
 
     @Test
     void everyModuleExplainsItself() {
-        assertThat(Checkout.MODULES).allSatisfy(module -> assertThat(
-                        Checkout.read(Checkout.root().resolve(module).resolve("README.md")))
-                .as("%s/README.md", module)
-                .startsWith("# "));
+        assertThat(Checkout.MODULES)
+                .allSatisfy(module -> assertThat(
+                                Checkout.read(Checkout.root().resolve(module).resolve("README.md")))
+                        .as("%s/README.md", module)
+                        .startsWith("# "));
     }
 
     private static List<Path> mainSources() {

@@ -1,11 +1,11 @@
 package io.kagami.broker.config;
 
-import org.apache.kafka.common.GroupType;
 import io.kagami.broker.core.group.ConsumerLimits;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.apache.kafka.common.GroupType;
 
 /**
  * The validated broker configuration. Loading throws a {@link ConfigFault} with key and line for an unknown key, an invalid value or a conflict.

@@ -1,7 +1,5 @@
 package io.kagami.broker.config;
 
-import java.util.Locale;
-import org.apache.kafka.common.GroupType;
 import io.kagami.broker.config.BrokerConfig.Cleaning;
 import io.kagami.broker.config.BrokerConfig.Connections;
 import io.kagami.broker.config.BrokerConfig.Groups;
@@ -24,6 +22,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -31,6 +30,7 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.config.ConfigException;
 
 /** Builds a {@link BrokerConfig} from individually valid values and checks the constraints between keys. */
@@ -296,7 +296,8 @@ public final class BrokerConfigReader {
 
     private Set<GroupType> groupProtocols() {
         GroupType[] known = {GroupType.CLASSIC, GroupType.CONSUMER, GroupType.SHARE, GroupType.STREAMS};
-        List<GroupType> protocols = words(BrokerKey.GROUP_PROTOCOLS, known, type -> type.name().toLowerCase(Locale.ROOT));
+        List<GroupType> protocols =
+                words(BrokerKey.GROUP_PROTOCOLS, known, type -> type.name().toLowerCase(Locale.ROOT));
         if (!protocols.contains(GroupType.CLASSIC)) {
             throw fault(BrokerKey.GROUP_PROTOCOLS, "must include classic");
         }

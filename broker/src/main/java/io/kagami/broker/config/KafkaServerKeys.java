@@ -9,16 +9,14 @@ import java.util.Set;
 /** Decides whether a broker key that only Apache Kafka implements may be ignored in a server file. */
 final class KafkaServerKeys {
     /** Keys of earlier Kafka releases, and a client key and a topic key that Kafka's own examples and tests give to brokers. */
-    private static final Set<String> OTHERS = Set.of(
-            """
+    private static final Set<String> OTHERS = Set.of("""
             advertised.host.name advertised.port auto.include.jmx.reporter
             broker.id.generation.enable control.plane.listener.name controlled.shutdown.max.retries
             controlled.shutdown.retry.backoff.ms delegation.token.master.key file.delete.delay.ms host.name inter.broker.protocol.version
             leader.imbalance.per.broker.percentage log.message.downconversion.enable log.message.format.version
             log.message.timestamp.difference.max.ms offsets.commit.required.acks port reserved.broker.max.id
             security.protocol
-            """
-                    .split("\\s+"));
+            """.split("\\s+"));
 
     private static final List<String> PREFIXES = List.of(
             "zookeeper.",

@@ -198,8 +198,12 @@ public record SecurityConfig(
                     "has no effect without an authorizer, and ignoring it would weaken security: set authorizer.class.name="
                             + STANDARD_AUTHORIZER);
         }
-        // Only a principal builder can produce another type. A separate controller may list the brokers' super users without having theirs.
-        String type = KafkaServerKeys.namesPlugin(file, LoginPlugins.BUILDER) || "controller".equals(file.get(BrokerKey.PROCESS_ROLES.key())) ? "[^:]+" : "User";
+        // Only a principal builder can produce another type. A separate controller may list the brokers' super users
+        // without having theirs.
+        String type = KafkaServerKeys.namesPlugin(file, LoginPlugins.BUILDER)
+                        || "controller".equals(file.get(BrokerKey.PROCESS_ROLES.key()))
+                ? "[^:]+"
+                : "User";
         if (key == BrokerKey.SUPER_USERS
                 && authorizer
                 && superUsers(value).stream()

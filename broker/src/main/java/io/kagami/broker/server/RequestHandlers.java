@@ -1,6 +1,5 @@
 package io.kagami.broker.server;
 
-import io.kagami.broker.server.coordinators.GroupProtocols;
 import io.kagami.broker.admin.DeleteRecordsHandler;
 import io.kagami.broker.admin.LogDirsHandler;
 import io.kagami.broker.admin.MetadataApis;
@@ -69,6 +68,7 @@ import io.kagami.broker.security.certificate.MirrorCertificates;
 import io.kagami.broker.security.guard.GuardedApis;
 import io.kagami.broker.security.quota.ClientQuotas;
 import io.kagami.broker.server.coordinators.GroupApis;
+import io.kagami.broker.server.coordinators.GroupProtocols;
 import io.kagami.broker.storage.hang.HungDisks;
 import io.kagami.broker.storage.move.MoveLoops;
 import io.kagami.broker.storage.repair.NodeFiles;
@@ -288,7 +288,9 @@ public final class RequestHandlers {
         started.add("share fetches", shares::stop);
         started.add("listeners", node.server()::stopAccepting);
 
-        Handler routed = new GroupProtocols(config.groups().protocols(), new PatternAdmission(Apis.of(families)::apply, groups.patterns(), cluster::image));
+        Handler routed = new GroupProtocols(
+                config.groups().protocols(),
+                new PatternAdmission(Apis.of(families)::apply, groups.patterns(), cluster::image));
         Handler audited = new MirrorAudit(routed, security.audit(), commands::auditEvent);
         Handler authorized =
                 security.authorizer().isPresent() ? new GuardedApis(audited, cluster::image, commands::guard) : audited;

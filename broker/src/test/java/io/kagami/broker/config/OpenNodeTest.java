@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -74,6 +75,16 @@ class OpenNodeTest {
     void aFileThatOnlySeemsSafeIsRefused(String common, String refused, String accepted) {
         assertThatThrownBy(() -> parse(common, refused)).isInstanceOf(ConfigFault.class);
         assertThat(parse(common, accepted).listeners()).isNotEmpty();
+    }
+
+    @Test
+    void aSeparateControllerMayListSuperUsersOfTheBrokersPrincipalBuilder() {
+        BrokerConfig controller = parse(
+                ACLS,
+                "super.users=Group:admins process.roles=controller controller.listener.names=C",
+                "listeners=C://127.0.0.1:1 controller.quorum.voters=1@127.0.0.1:1");
+
+        assertThat(controller.security().authorizer().orElseThrow().superUsers()).containsExactly("Group:admins");
     }
 
     @ParameterizedTest

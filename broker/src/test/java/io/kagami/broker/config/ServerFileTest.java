@@ -55,7 +55,8 @@ class ServerFileTest {
         assertThat(config.warnings())
                 .singleElement()
                 .asString()
-                .endsWith("file.delete.delay.ms, num.io.threads, ssl.truststore.password, transaction.state.log.min.isr, zookeeper.connect");
+                .endsWith(
+                        "file.delete.delay.ms, num.io.threads, ssl.truststore.password, transaction.state.log.min.isr, zookeeper.connect");
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.kagami.suites;
 
+import java.util.Map;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.suites.Result.Verdict;
@@ -37,10 +38,10 @@ abstract class KafkaSuite {
                 .toList();
         List<Result> results = new SuiteRun(suite, BROKER)
                 .run(classes.stream().map(KafkaSuite::task).toList());
-        List<Result> control = BROKER == Broker.KAGAMI
-                ? new SuiteRun(suite, Broker.KAFKA).run(SuiteRun.failed(results))
-                : List.of();
-        System.out.println(suite.name() + ": " + counts(results) + "; of those that failed, on Kafka: " + counts(control));
+        List<Result> control =
+                BROKER == Broker.KAGAMI ? new SuiteRun(suite, Broker.KAFKA).run(SuiteRun.failed(results)) : List.of();
+        System.out.println(
+                suite.name() + ": " + counts(results) + "; of those that failed, on Kafka: " + counts(control));
         return classes.stream()
                 .map(listed -> DynamicTest.dynamicTest(
                         listed.className(), () -> check(listed, of(listed, results), of(listed, control))));
@@ -48,7 +49,8 @@ abstract class KafkaSuite {
 
     private static Task task(Listed listed) {
         String known = String.join("|", listed.gaps().keySet());
-        return new Task(listed.className(), METHODS != null ? METHODS : WITH_GAPS ? ".*" : "(?!(" + known + ")$).*", "");
+        return new Task(
+                listed.className(), METHODS != null ? METHODS : WITH_GAPS ? ".*" : "(?!(" + known + ")$).*", "");
     }
 
     private static void check(Listed listed, List<Result> results, List<Result> control) {
@@ -59,7 +61,9 @@ abstract class KafkaSuite {
                 .as("%s; on Kafka: %s", listed.className(), control)
                 .noneMatch(result -> result.is(Verdict.FAILED));
         if (METHODS == null) {
-            assertThat(required.stream().filter(result -> result.is(Verdict.PASSED)).count())
+            assertThat(required.stream()
+                            .filter(result -> result.is(Verdict.PASSED))
+                            .count())
                     .as("tests of %s that pass", listed.className())
                     .isEqualTo(listed.passing());
         }
@@ -71,7 +75,7 @@ abstract class KafkaSuite {
                 .toList();
     }
 
-    private static TreeMap<Verdict, Long> counts(List<Result> results) {
+    private static Map<Verdict, Long> counts(List<Result> results) {
         return results.stream().collect(Collectors.groupingBy(Result::verdict, TreeMap::new, Collectors.counting()));
     }
 }

@@ -25,7 +25,14 @@ record Result(Verdict verdict, String className, String method, String id, long 
 
     String line() {
         return String.format(
-                Locale.ROOT, "%s\t%s\t%s\t%s\t%d\t%s", verdict, className, method, id, millis, reason.replaceAll("\\s+", " "));
+                Locale.ROOT,
+                "%s\t%s\t%s\t%s\t%d\t%s",
+                verdict,
+                className,
+                method,
+                id,
+                millis,
+                reason.replaceAll("\\s+", " "));
     }
 
     boolean is(Verdict wanted) {

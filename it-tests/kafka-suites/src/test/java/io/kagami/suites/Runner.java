@@ -14,7 +14,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.platform.engine.FilterResult;
 import org.junit.platform.engine.TestExecutionResult;
@@ -60,8 +59,8 @@ final class Runner implements TestExecutionListener {
     }
 
     private void run(String methods, String id) {
-        PostDiscoveryFilter filter = test -> FilterResult.includedIf(
-                !(test.getSource().orElse(null) instanceof MethodSource source)
+        PostDiscoveryFilter filter =
+                test -> FilterResult.includedIf(!(test.getSource().orElse(null) instanceof MethodSource source)
                         || source.getMethodName().matches(methods));
         LauncherFactory.create()
                 .execute(

@@ -1,14 +1,12 @@
 package io.kagami.suites;
 
 import io.kagami.suites.Result.Verdict;
-import io.kagami.suites.Suite.Listed;
 import io.kagami.suites.Worker.Broker;
 import io.kagami.suites.Worker.Task;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -41,7 +39,8 @@ final class SuiteRun {
     SuiteRun(Suite suite, Broker broker) {
         this.suite = suite;
         this.broker = broker;
-        this.directory = Path.of("target/suites", suite.name() + "-" + broker.name().toLowerCase(Locale.ROOT));
+        this.directory =
+                Path.of("target/suites", suite.name() + "-" + broker.name().toLowerCase(Locale.ROOT));
     }
 
     static List<Task> failed(List<Result> results) {
@@ -71,8 +70,7 @@ final class SuiteRun {
         Queue<Task> open = new ConcurrentLinkedQueue<>(tasks);
         Queue<Result> results = new ConcurrentLinkedQueue<>();
         Callable<Void> work = () -> {
-            try (Worker worker =
-                    new Worker(broker, suite, directory.resolve("worker-" + workers.incrementAndGet()))) {
+            try (Worker worker = new Worker(broker, suite, directory.resolve("worker-" + workers.incrementAndGet()))) {
                 for (Task task = open.poll(); task != null; task = open.poll()) {
                     worker.run(task, result -> {
                         results.add(result);

@@ -22,18 +22,22 @@ class SuitesPageTest {
     @Test
     void theCompatibilityPageHasARowForEachSuiteAndTheSum() throws IOException {
         assertThat(read("docs/reference/compatibility.md").lines())
-                .containsAll(suites.stream().map(suite -> row(suite.name(), List.of(suite))).toList())
+                .containsAll(suites.stream()
+                        .map(suite -> row(suite.name(), List.of(suite)))
+                        .toList())
                 .contains(row("all", suites));
     }
 
     @Test
     void theReadmeHasTheSum() throws IOException {
-        int counted = passing(suites) + COUNTED.stream().mapToInt(cause -> failing(suites, cause)).sum();
+        int counted = passing(suites)
+                + COUNTED.stream().mapToInt(cause -> failing(suites, cause)).sum();
         assertThat(read("README.md")).contains(number(passing(suites)) + " of " + number(counted));
     }
 
     private static String row(String name, List<Suite> of) {
-        List<String> cells = Stream.concat(Stream.of(passing(of)), COUNTED.stream().map(cause -> failing(of, cause)))
+        List<String> cells = Stream.concat(
+                        Stream.of(passing(of)), COUNTED.stream().map(cause -> failing(of, cause)))
                 .map(SuitesPageTest::number)
                 .toList();
         return "| " + name + " | " + String.join(" | ", cells) + " |";

@@ -4,7 +4,6 @@ import io.kagami.broker.KagamiHost;
 import io.kagami.cli.demo.KafkaJars;
 import io.kagami.suites.Result.Verdict;
 import io.kagami.suites.host.Nodes;
-import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -39,7 +38,8 @@ final class Worker implements AutoCloseable {
     private static final long SILENCE_MINUTES = 6;
 
     private static final Path DISTRIBUTION = Path.of(System.getProperty("kagami.root"), "cli/target/kagami");
-    private static final String OWN_CLASSES = Worker.class.getProtectionDomain().getCodeSource().getLocation().getPath();
+    private static final String OWN_CLASSES =
+            Worker.class.getProtectionDomain().getCodeSource().getLocation().getPath();
     private static final List<String> SHORT_LIVED = List.of(
             "-XX:+UseSerialGC",
             "-XX:-UsePerfData",
@@ -49,6 +49,7 @@ final class Worker implements AutoCloseable {
             "-Xlog:disable",
             "--enable-native-access=ALL-UNNAMED",
             "--sun-misc-unsafe-memory-access=allow",
+            "--add-exports=java.security.jgss/sun.security.krb5=ALL-UNNAMED",
             "-Djava.net.preferIPv4Stack=true",
             "-Dlog4j2.configurationFile=log4j2-suites.properties");
 
@@ -79,7 +80,8 @@ final class Worker implements AutoCloseable {
             results.accept(result);
         }
         if (line == null) {
-            results.accept(new Result(Verdict.FAILED, task.className(), "", task.id(), 0, "hung or ended; see " + directory));
+            results.accept(
+                    new Result(Verdict.FAILED, task.className(), "", task.id(), 0, "hung or ended; see " + directory));
         }
         if (failed || line == null) {
             close();
@@ -108,7 +110,6 @@ final class Worker implements AutoCloseable {
                 "-ea",
                 "-XX:+EnableDynamicAgentLoading",
                 "-Djdk.attach.allowAttachSelf=true",
-                "--add-exports=java.security.jgss/sun.security.krb5=ALL-UNNAMED",
                 "-D" + Runner.PATCHED + "=" + suite.release().equals(Suite.LATEST),
                 "-Djunit.jupiter.extensions.autodetection.enabled=true",
                 "-Djunit.jupiter.execution.timeout.default=5m"));
@@ -142,8 +143,9 @@ final class Worker implements AutoCloseable {
                                 "-Dlogback.configurationFile=" + DISTRIBUTION + "/conf/logback.xml",
                                 "-D" + Nodes.PLUGINS + "="
                                         + kafka.stream()
-                                                .filter(jar -> jar.matches(
-                                                        ".*/(kafka(?!-clients-[\\d.]+jar)|scala-|junit-jupiter-api|junit-platform-commons|opentest4j)[^/]*"))
+                                                .filter(
+                                                        jar -> jar.matches(
+                                                                ".*/(kafka(?!-clients-[\\d.]+jar)|scala-|junit-jupiter-api|junit-platform-commons|opentest4j)[^/]*"))
                                                 .collect(Collectors.joining(",")),
                                 KagamiHost.class.getName());
                 });

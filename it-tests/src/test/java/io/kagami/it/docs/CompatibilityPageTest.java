@@ -1,6 +1,7 @@
 package io.kagami.it.docs;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.kagami.it.support.Checkout;
 import io.kagami.protocol.Api;
 import io.kagami.protocol.ApiTable;
@@ -9,7 +10,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Pattern;
@@ -51,7 +51,8 @@ class CompatibilityPageTest {
     void onlyTheOverviewListsLimits() {
         Path docs = Checkout.root().resolve("docs");
         assertThat(Checkout.files(".md"))
-                .filteredOn(page -> page.startsWith(docs) && LIMITS.matcher(Checkout.read(page)).find())
+                .filteredOn(page -> page.startsWith(docs)
+                        && LIMITS.matcher(Checkout.read(page)).find())
                 .containsExactly(docs.resolve("overview.md"));
     }
 }

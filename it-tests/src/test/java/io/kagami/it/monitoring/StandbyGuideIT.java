@@ -200,7 +200,7 @@ class StandbyGuideIT {
                 onMachine(1, blocks(PAGE, 7).getFirst().group(3)).replaceAll("kagami-\\d\\.example\\.com", "127.0.0.1");
         String alerts = Checkout.read(Checkout.root().resolve("docker/alerts.yml"));
         try (PrometheusProcess prometheus =
-                new PrometheusProcess("global: {evaluation_interval: 2s}\n" + config, alerts)) {
+                new PrometheusProcess(config.replace("evaluation_interval: 10s", "evaluation_interval: 2s"), alerts)) {
             Eventually.succeeds(PATIENCE, () -> {
                 assertThat(prometheus.query("up{job='kagami'}")).containsExactly(1.0, 1.0, 1.0);
                 assertThat(prometheus.labels("{mirror='prod'}", "job")).contains("kagami");

@@ -165,14 +165,18 @@ class SecuredClusterGuidesIT {
         create(dr, "prod", config).ok();
         try (Operator operator = new Operator(dr.client("admin", 1))) {
             // The mirror has no topics yet, so node 3 leads none of its partitions.
-            Eventually.succeeds(SOON, () -> assertThat(operator.describe("prod").sourceStatus())
-                    .contains("of node 3 does not have the key")
-                    .doesNotContain("of node 1", "of node 2"));
+            Eventually.succeeds(
+                    SOON,
+                    () -> assertThat(operator.describe("prod").sourceStatus())
+                            .contains("of node 3 does not have the key")
+                            .doesNotContain("of node 1", "of node 2"));
             writeKey(dr, 3, 1);
-            Eventually.succeeds(SOON, () -> assertThat(operator.describe("prod").health())
-                    .matches(MirrorHealth::isConnected)
-                    .asString()
-                    .doesNotContain("key file"));
+            Eventually.succeeds(
+                    SOON,
+                    () -> assertThat(operator.describe("prod").health())
+                            .matches(MirrorHealth::isConnected)
+                            .asString()
+                            .doesNotContain("key file"));
         }
         Announce.say("the key file is the same on all nodes");
     }

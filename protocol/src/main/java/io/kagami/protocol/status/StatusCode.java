@@ -983,6 +983,8 @@ public enum StatusCode {
     START_KEEPS_GAPS(
             DIFFERS, "partition {partitions} may differ from the source, because {reason}", Remedy.RECOPY_TOPIC),
     NOTHING_TO_RESTORE(DIFFERS, "the topic is already mirrored"),
+    RESTORE_OF_DELETED(
+            DIFFERS, "the source no longer has the topic, so the failed-over copy cannot mirror it", Remedy.FAIL_BACK),
     RESTORE_OF_ACTIVE(
             DIFFERS, "these groups still consume the topic on the destination: {groups}", Remedy.STOP_CONSUMERS),
     RESTORE_LEAVES_OUT(

@@ -1,9 +1,9 @@
 package io.kagami.broker.partition.replication;
 
-import io.kagami.broker.metadata.core.BrokerImage;
-import io.kagami.broker.metadata.core.Brokers;
 import io.kagami.broker.config.ClusterConfig;
 import io.kagami.broker.metadata.RaftCluster;
+import io.kagami.broker.metadata.core.BrokerImage;
+import io.kagami.broker.metadata.core.Brokers;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.metadata.core.Registration;

@@ -102,8 +102,9 @@ final class QuotaHandler {
                 .add(new DescribeClientQuotasResponseData.EntityData()
                         .setEntityType(type)
                         .setEntityName(name.equals(QuotaEntity.DEFAULT) ? null : name)));
-        new TreeMap<>(values).forEach((key, value) -> entry.values()
-                .add(new ValueData().setKey(key).setValue(Double.parseDouble(value))));
+        new TreeMap<>(values)
+                .forEach((key, value) ->
+                        entry.values().add(new ValueData().setKey(key).setValue(Double.parseDouble(value))));
         return entry;
     }
 
@@ -115,10 +116,11 @@ final class QuotaHandler {
         List<CompletableFuture<AlterClientQuotasResponseData.EntryData>> results = new ArrayList<>();
         for (EntryData entry : body.entries()) {
             AlterClientQuotasResponseData.EntryData result = new AlterClientQuotasResponseData.EntryData();
-            entry.entity().forEach(part -> result.entity()
-                    .add(new AlterClientQuotasResponseData.EntityData()
-                            .setEntityType(part.entityType())
-                            .setEntityName(part.entityName())));
+            entry.entity()
+                    .forEach(part -> result.entity()
+                            .add(new AlterClientQuotasResponseData.EntityData()
+                                    .setEntityType(part.entityType())
+                                    .setEntityName(part.entityName())));
             results.add(alterEntity(session, entry, body.validateOnly())
                     .thenApply(
                             outcome -> result.setErrorCode(outcome.errorCode()).setErrorMessage(outcome.message())));

@@ -1,8 +1,8 @@
 package io.kagami.broker.server.coordinators;
 
+import io.kagami.broker.network.ErrorResponses;
 import io.kagami.broker.network.Session;
 import io.kagami.broker.network.api.Handler;
-import io.kagami.broker.network.ErrorResponses;
 import io.kagami.protocol.Request;
 import java.util.Map;
 import java.util.Set;

@@ -1,6 +1,5 @@
 package io.kagami.suites.host;
 
-import java.util.List;
 import java.io.BufferedReader;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -8,6 +7,7 @@ import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
@@ -64,7 +64,7 @@ public final class Host {
     }
 
     /** As in the test's JVM, which runs one test at a time. */
-    private static synchronized void useLogins(List<String> files) {
+    private static synchronized void useLogins(List<String> files) throws ReflectiveOperationException {
         for (int i = 0; i < files.size(); i++) {
             if (files.get(i).isEmpty()) {
                 System.clearProperty(LOGIN_FILES.get(i));
@@ -73,6 +73,8 @@ public final class Host {
             }
         }
         Configuration.setConfiguration(null);
+        // Each test has a Kerberos server of its own, and the JDK has no public way to read that file again.
+        Class.forName("sun.security.krb5.Config").getMethod("refresh").invoke(null);
     }
 
     private void start(String file, Callable<AutoCloseable> node) throws InterruptedException, ExecutionException {

@@ -1,12 +1,8 @@
 package io.kagami.suites.host;
 
-import java.util.stream.Collectors;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.io.UncheckedIOException;
 import java.io.Writer;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,6 +16,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
 
 /** Starts and stops nodes in the {@link Host} of this JVM. Their files are in the working directory. */
 public final class Nodes {
@@ -72,7 +69,10 @@ public final class Nodes {
 
     public static void start(Path file, Map<?, ?> keys) throws IOException, InterruptedException {
         RUNNING.add(write(file, keys));
-        String failure = ask("start\t" + file + "\t" + Host.LOGIN_FILES.stream().map(key -> System.getProperty(key, "")).collect(Collectors.joining("\t")));
+        String failure = ask("start\t" + file + "\t"
+                + Host.LOGIN_FILES.stream()
+                        .map(key -> System.getProperty(key, ""))
+                        .collect(Collectors.joining("\t")));
         if (!failure.isEmpty()) {
             throw new IllegalStateException("The node does not start: " + failure);
         }

@@ -92,9 +92,10 @@ final class MetadataView {
                         .setLeader(partition.leaderId())
                         .setLeaderEpoch(partition.leaderEpoch())
                         .setReplicas(partition.replicaNodes())
-                        .setIsr(partition.isrNodes().isEmpty()
-                                ? node.probe().eligibleReplicas(topic.name(), partition.partitionIndex())
-                                : partition.isrNodes())));
+                        .setIsr(
+                                partition.isrNodes().isEmpty()
+                                        ? node.probe().eligibleReplicas(topic.name(), partition.partitionIndex())
+                                        : partition.isrNodes())));
     }
 
     /** Only those that are set on the resource itself. */

@@ -1,7 +1,5 @@
 package io.kagami.suites.standin;
 
-import java.util.Comparator;
-import java.util.Optional;
 import io.kagami.suites.host.Nodes;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -10,10 +8,12 @@ import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.TreeMap;
 import java.util.WeakHashMap;
@@ -141,8 +141,8 @@ final class Node {
                 scramUsers.put(
                         Nodes.SCRAM_USER
                                 + ScramMechanism.fromType(user.mechanism()).mechanismName() + "." + user.name(),
-                        ScramCredentialUtils.credentialToString(
-                                new ScramCredential(user.salt(), user.storedKey(), user.serverKey(), user.iterations())));
+                        ScramCredentialUtils.credentialToString(new ScramCredential(
+                                user.salt(), user.storedKey(), user.serverKey(), user.iterations())));
             }
         });
     }
@@ -159,7 +159,9 @@ final class Node {
 
     /** Kafka's kit would keep the controller of a combined node running, which no real node can. The other brokers may depend on it. */
     void stopBroker() throws InterruptedException {
-        if (is("controller") && withRole("controller").count() == 1 && withRole("broker").count() > 1) {
+        if (is("controller")
+                && withRole("controller").count() == 1
+                && withRole("broker").count() > 1) {
             throw new Inside("the broker of a combined node without its controller");
         }
         stop();
@@ -174,7 +176,9 @@ final class Node {
         bindPorts();
         keys.put("cluster.id", clusterId);
         // An earlier test may have had the same cluster ID.
-        List<Node> controllers = withRole("controller").filter(node -> node == this || node.running).toList();
+        List<Node> controllers = withRole("controller")
+                .filter(node -> node == this || node.running)
+                .toList();
         controllers.forEach(controller -> keys.putAll(controller.scramUsers));
         // Kafka's older kit passes the only controller's port beside the configs.
         keys.computeIfPresent(

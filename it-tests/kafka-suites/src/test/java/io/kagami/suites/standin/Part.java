@@ -1,7 +1,5 @@
 package io.kagami.suites.standin;
 
-import org.apache.kafka.server.authorizer.Authorizer;
-import org.apache.kafka.common.internals.Plugin;
 import static net.bytebuddy.matcher.ElementMatchers.isDeclaredBy;
 import static net.bytebuddy.matcher.ElementMatchers.isEquals;
 import static net.bytebuddy.matcher.ElementMatchers.isHashCode;
@@ -25,10 +23,11 @@ import net.bytebuddy.dynamic.scaffold.subclass.ConstructorStrategy;
 import net.bytebuddy.implementation.InvocationHandlerAdapter;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.internals.Plugin;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
 import org.apache.kafka.common.network.ListenerName;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
-import org.apache.kafka.storage.internals.log.LogOffsetMetadata;
+import org.apache.kafka.server.authorizer.Authorizer;
 import org.objenesis.ObjenesisHelper;
 import scala.Option;
 
@@ -69,7 +68,10 @@ record Part(Node node, String name, TopicPartition partition) implements Invocat
         return new ByteBuddy()
                 .subclass(type, ConstructorStrategy.Default.NO_CONSTRUCTORS)
                 .defineField("handler", InvocationHandler.class, Visibility.PUBLIC)
-                .method(not(isDeclaredBy(Object.class).or(isToString()).or(isHashCode()).or(isEquals())))
+                .method(not(isDeclaredBy(Object.class)
+                        .or(isToString())
+                        .or(isHashCode())
+                        .or(isEquals())))
                 .intercept(InvocationHandlerAdapter.toField("handler"))
                 .make()
                 .load(Part.class.getClassLoader())
@@ -100,9 +102,11 @@ record Part(Node node, String name, TopicPartition partition) implements Invocat
             case "socketServer.boundPort" -> node.port((ListenerName) arguments[0]);
             // A node's start returns only when it is ready.
             case "controller.waitForReadyBrokers" -> CompletableFuture.completedFuture(null);
-            case "controller.isActive" -> node.isRunning() && node.probe().quorum().leaderId() == node.id();
+            case "controller.isActive" ->
+                node.isRunning() && node.probe().quorum().leaderId() == node.id();
             case "controller.findAllTopicIds" -> CompletableFuture.completedFuture(new MetadataView(node).topicIds());
-            case "controller.findTopicIds" -> CompletableFuture.completedFuture(new MetadataView(node).findTopicIds(arguments[1]));
+            case "controller.findTopicIds" ->
+                CompletableFuture.completedFuture(new MetadataView(node).findTopicIds(arguments[1]));
             case "groupCoordinator.groupMetadataTopicConfigs" ->
                 Map.of("cleanup.policy", "compact", "compression.type", "producer", "segment.bytes", "104857600");
             case "dataPlaneRequestProcessor.authorizerPlugin", "controllerApis.authorizerPlugin" -> authorizer(node);
@@ -134,7 +138,8 @@ record Part(Node node, String name, TopicPartition partition) implements Invocat
     private Object ofPartition(Method method) {
         String path = name + "." + method.getName();
         Optional<MetadataResponsePartition> state = node.probe().partition(partition);
-        Optional<Integer> leader = state.map(MetadataResponsePartition::leaderId).filter(id -> id >= 0);
+        Optional<Integer> leader =
+                state.map(MetadataResponsePartition::leaderId).filter(id -> id >= 0);
         Optional<Integer> leading = leader.filter(id -> id == node.id());
         return switch (path) {
             case "partition.leaderReplicaIdOpt" -> optional(method, leader);
@@ -175,7 +180,11 @@ record Part(Node node, String name, TopicPartition partition) implements Invocat
                 .findAny()
                 .orElse(node)
                 .probe()
-                .offset(partition, ListOffsetsRequest.LATEST_TIMESTAMP, ListOffsetsRequest.CONSUMER_REPLICA_ID, isolation);
+                .offset(
+                        partition,
+                        ListOffsetsRequest.LATEST_TIMESTAMP,
+                        ListOffsetsRequest.CONSUMER_REPLICA_ID,
+                        isolation);
     }
 
     /** Empty unless this node runs and has a replica. */

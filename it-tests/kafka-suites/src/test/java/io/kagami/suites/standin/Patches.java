@@ -1,10 +1,7 @@
 package io.kagami.suites.standin;
 
-import static net.bytebuddy.matcher.ElementMatchers.takesArguments;
-import static net.bytebuddy.matcher.ElementMatchers.isMethod;
-import net.bytebuddy.asm.MemberSubstitution;
-import org.apache.kafka.common.protocol.ApiKeys;
 import static net.bytebuddy.matcher.ElementMatchers.isDeclaredBy;
+import static net.bytebuddy.matcher.ElementMatchers.isMethod;
 import static net.bytebuddy.matcher.ElementMatchers.isPrimitive;
 import static net.bytebuddy.matcher.ElementMatchers.isPublic;
 import static net.bytebuddy.matcher.ElementMatchers.isStatic;
@@ -13,6 +10,7 @@ import static net.bytebuddy.matcher.ElementMatchers.named;
 import static net.bytebuddy.matcher.ElementMatchers.namedOneOf;
 import static net.bytebuddy.matcher.ElementMatchers.not;
 import static net.bytebuddy.matcher.ElementMatchers.returns;
+import static net.bytebuddy.matcher.ElementMatchers.takesArguments;
 import static net.bytebuddy.matcher.ElementMatchers.takesNoArguments;
 
 import java.util.AbstractMap;
@@ -23,18 +21,16 @@ import java.util.concurrent.FutureTask;
 import java.util.function.UnaryOperator;
 import net.bytebuddy.agent.ByteBuddyAgent;
 import net.bytebuddy.agent.builder.AgentBuilder;
+import net.bytebuddy.asm.Advice;
+import net.bytebuddy.asm.MemberSubstitution;
 import net.bytebuddy.description.method.MethodDescription;
 import net.bytebuddy.dynamic.DynamicType;
 import net.bytebuddy.implementation.Implementation;
 import net.bytebuddy.implementation.MethodDelegation;
 import net.bytebuddy.implementation.StubMethod;
-import net.bytebuddy.implementation.SuperMethodCall;
-import net.bytebuddy.implementation.MethodCall;
-import net.bytebuddy.implementation.bind.annotation.RuntimeType;
 import net.bytebuddy.implementation.bind.annotation.SuperCall;
-import net.bytebuddy.asm.Advice;
 import net.bytebuddy.matcher.ElementMatcher;
-import net.bytebuddy.pool.TypePool;
+import org.apache.kafka.common.protocol.ApiKeys;
 
 /** All that is changed in the classes of Kafka 4.4, both for Kagami and for the control. */
 public final class Patches {
@@ -54,12 +50,16 @@ public final class Patches {
         patches.replace("org.apache.kafka.common.test.SslManager", "createSslConfig", to(Patches.class, "lazily"));
         // Kagami cannot turn them off, and the elections that these tests expect are the same with them.
         patches.replace(UNCLEAN, "disableEligibleLeaderReplicas", StubMethod.INSTANCE);
-        patches.replace("kafka.api.PlaintextAdminIntegrationTest", "disableEligibleLeaderReplicas", StubMethod.INSTANCE);
+        patches.replace(
+                "kafka.api.PlaintextAdminIntegrationTest", "disableEligibleLeaderReplicas", StubMethod.INSTANCE);
         // Between its checks of leaders and records, this class compares a meter in Kafka's JVM, and no other long.
-        patches.change(UNCLEAN, type -> type.visit(MemberSubstitution.relaxed()
-                .method(named("getLeaderElectionCount").or(named("assertEquals").and(takesArguments(long.class, long.class))))
-                .stub()
-                .on(isMethod())));
+        patches.change(
+                UNCLEAN,
+                type -> type.visit(MemberSubstitution.relaxed()
+                        .method(named("getLeaderElectionCount")
+                                .or(named("assertEquals").and(takesArguments(long.class, long.class))))
+                        .stub()
+                        .on(isMethod())));
         // It only reads meters in Kafka's JVM, after the checks of the records.
         patches.replace("kafka.api.EndToEndAuthorizationTest", "confirmReauthenticationMetrics", StubMethod.INSTANCE);
         patches.change(
@@ -118,7 +118,12 @@ public final class Patches {
                                 .and(isPublic())
                                 .and(not(isStatic()))
                                 .and(parts.or(namedOneOf(
-                                        "startup", "shutdown", "awaitShutdown", "isShutdown", "boundPort", "clusterId"))))
+                                        "startup",
+                                        "shutdown",
+                                        "awaitShutdown",
+                                        "isShutdown",
+                                        "boundPort",
+                                        "clusterId"))))
                         .intercept(to(StandIn.class, "intercept")));
     }
 

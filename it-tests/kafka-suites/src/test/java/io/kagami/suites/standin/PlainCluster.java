@@ -42,13 +42,20 @@ public final class PlainCluster {
             Map<Object, String> keys = new HashMap<>(SMALL);
             brokers.get(id).forEach((key, value) -> keys.put(key, value.toString()));
             keys.putAll(Map.of(
-                    "cluster.id", clusterId,
-                    "node.id", Integer.toString(id),
-                    "process.roles", id == 0 ? "broker,controller" : "broker",
-                    "log.dirs", data + "/" + id,
-                    "listeners", "PLAINTEXT://" + addresses.getLast() + (id == 0 ? ",CONTROLLER://" + controller : ""),
-                    "controller.listener.names", "CONTROLLER",
-                    "controller.quorum.voters", "0@" + controller));
+                    "cluster.id",
+                    clusterId,
+                    "node.id",
+                    Integer.toString(id),
+                    "process.roles",
+                    id == 0 ? "broker,controller" : "broker",
+                    "log.dirs",
+                    data + "/" + id,
+                    "listeners",
+                    "PLAINTEXT://" + addresses.getLast() + (id == 0 ? ",CONTROLLER://" + controller : ""),
+                    "controller.listener.names",
+                    "CONTROLLER",
+                    "controller.quorum.voters",
+                    "0@" + controller));
             files.add(Nodes.newFile(id));
             Nodes.start(files.getLast(), keys);
         }

@@ -6,14 +6,11 @@ import java.util.concurrent.Callable;
 import kafka.server.BrokerServer;
 import kafka.server.ControllerServer;
 import kafka.server.SharedServer;
-import org.apache.kafka.common.internals.Plugin;
 import org.apache.kafka.common.network.ListenerName;
 import org.apache.kafka.image.loader.MetadataLoader;
 import org.apache.kafka.metadata.BrokerState;
-import org.apache.kafka.server.authorizer.Authorizer;
 import org.apache.kafka.metadata.bootstrap.BootstrapMetadata;
 import org.apache.kafka.server.common.Feature;
-import scala.Option;
 
 /** A test's {@link BrokerServer} or {@link ControllerServer}. Its start and its stop are those of a {@link Node}. */
 final class Server {
@@ -44,7 +41,8 @@ final class Server {
             }
             case "shutdown" -> {
                 // The kit ends a cluster on its own threads.
-                if (server instanceof BrokerServer && !Thread.currentThread().getName().startsWith("kafka-cluster-test-kit")) {
+                if (server instanceof BrokerServer
+                        && !Thread.currentThread().getName().startsWith("kafka-cluster-test-kit")) {
                     node.stopBroker();
                 } else {
                     node.stop();
@@ -81,7 +79,8 @@ final class Server {
         BootstrapMetadata wanted = controller.bootstrapMetadata();
         for (Feature feature : FEATURES) {
             if (wanted.source().equals("testkit")
-                    && wanted.featureLevel(feature.featureName()) < Math.min(feature.defaultLevel(wanted.metadataVersion()), feature.latestProduction())) {
+                    && wanted.featureLevel(feature.featureName())
+                            < Math.min(feature.defaultLevel(wanted.metadataVersion()), feature.latestProduction())) {
                 throw new Inside("an older level of " + feature.featureName());
             }
         }

@@ -14,7 +14,10 @@ public final class StandIn {
 
     @RuntimeType
     public static Object intercept(
-            @This Object server, @Origin Method method, @AllArguments Object[] arguments, @SuperCall Callable<?> original)
+            @This Object server,
+            @Origin Method method,
+            @AllArguments Object[] arguments,
+            @SuperCall Callable<?> original)
             throws Exception {
         String name = method.getName().replace("_", "");
         return switch (name) {

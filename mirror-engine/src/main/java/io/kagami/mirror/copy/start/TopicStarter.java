@@ -237,7 +237,9 @@ public final class TopicStarter {
             refused.add(TopicResult.of(
                     name,
                     Errors.UNKNOWN_TOPIC_OR_PARTITION,
-                    mirror.config().prefix().adapt(StatusCode.TOPIC_DELETED.of())));
+                    mirror.cluster().topic(name).orElseThrow().role().isStopped()
+                            ? StatusCode.RESTORE_OF_DELETED.of()
+                            : mirror.config().prefix().adapt(StatusCode.TOPIC_DELETED.of())));
         } else if (topic == null || topic.errorCode() != 0) {
             Errors error = topic == null ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.forCode(topic.errorCode());
             refused.add(new TopicResult(

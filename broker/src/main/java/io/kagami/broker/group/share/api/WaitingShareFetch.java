@@ -204,7 +204,7 @@ final class WaitingShareFetch {
                 context.leader().nowMs() + session.group().rules().lockMs(),
                 request.maxRecords() - records,
                 request.shareAcquireMode() == RECORD_LIMIT,
- request.batchSize());
+                request.batchSize());
         ShareReader.Limits limits = new ShareReader.Limits(request.maxRecords(), bytesMax);
         SliceRecords slice = reader.acquire(locks, limits, bytesMax - bytes, bytes == 0, this::admit);
         if (slice != null) {

@@ -43,7 +43,10 @@ public final class Acquisition {
 
     void add(long first, long last, int deliveries) {
         AcquiredRecords previous = ranges.isEmpty() ? null : ranges.get(ranges.size() - 1);
-        if (previous != null && previous.lastOffset() == first - 1 && previous.deliveryCount() == deliveries && first - previous.firstOffset() < rangeSize) {
+        if (previous != null
+                && previous.lastOffset() == first - 1
+                && previous.deliveryCount() == deliveries
+                && first - previous.firstOffset() < rangeSize) {
             previous.setLastOffset(last);
         } else {
             ranges.add(new AcquiredRecords()

@@ -1,6 +1,5 @@
 package io.kagami.broker.partition.api.fetch;
 
-import org.apache.kafka.common.requests.FetchRequest;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.TopicChange;
 import io.kagami.broker.network.Access;
@@ -44,6 +43,7 @@ import org.apache.kafka.common.message.FetchResponseData.NodeEndpoint;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.FetchRequest;
 
 /**
  * Fetch 4 to 18, by name and from 13 on by topic id, with incremental sessions. The first partition that has something returns at least

@@ -1,6 +1,5 @@
 package io.kagami.broker.partition.api.fetch;
 
-import org.apache.kafka.common.requests.ListOffsetsRequest;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.network.Session;
@@ -43,6 +42,7 @@ import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData.EpochEnd
 import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData.OffsetForLeaderTopicResult;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ListOffsetsRequest;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -145,10 +145,12 @@ public final class OffsetsHandler {
         if (error != Errors.NONE) {
             return offsetError(wanted, error);
         }
-        if (reader != Reader.DEBUGGING && wanted.timestamp() != EARLIEST
+        if (reader != Reader.DEBUGGING
+                && wanted.timestamp() != EARLIEST
                 && wanted.timestamp() != EARLIEST_LOCAL
                 && (!found.get().watermarksAreCurrent()
-                        || (reader == Reader.COMMITTED && found.get().committedReadLimit() == Partition.UNKNOWN_LIMIT))) {
+                        || (reader == Reader.COMMITTED
+                                && found.get().committedReadLimit() == Partition.UNKNOWN_LIMIT))) {
             // The result could be lower than one that the previous leader gave (KIP-207).
             return offsetError(
                     wanted,
@@ -194,7 +196,9 @@ public final class OffsetsHandler {
         LogView view = partition.view();
         Watermarks marks = partition.watermarks(view);
         long end = switch (reader) {
-            case COMMITTED -> marks.stableBelow(partition.committedReadLimit(), view.startOffset()).lastStable();
+            case COMMITTED ->
+                marks.stableBelow(partition.committedReadLimit(), view.startOffset())
+                        .lastStable();
             case UNCOMMITTED -> marks.high();
             case DEBUGGING -> view.endOffset();
         };
@@ -286,7 +290,8 @@ public final class OffsetsHandler {
             EpochEnd end = EpochAnswers.endOf(found.get().view(), found.get().leaderEpoch(), wanted.leaderEpoch());
             boolean current = found.get().mode() != Partition.Mode.MIRRORED
                     && wanted.leaderEpoch() == found.get().leaderEpoch();
-            return answer.setLeaderEpoch(current ? wanted.leaderEpoch() : end.epoch()).setEndOffset(end.endOffset());
+            return answer.setLeaderEpoch(current ? wanted.leaderEpoch() : end.epoch())
+                    .setEndOffset(end.endOffset());
         } catch (StorageFault e) {
             LOG.warn("looking up epoch {} of {} failed: {}", wanted.leaderEpoch(), found.get(), e.getMessage());
             return answer.setErrorCode(Errors.KAFKA_STORAGE_ERROR.code());

@@ -1,10 +1,5 @@
 package io.kagami.broker.partition.api.fetch;
 
-import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData.OffsetForLeaderPartition;
-import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData.OffsetForLeaderTopic;
-import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData;
-import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
-import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsPartitionResponse;
 import static io.kagami.broker.Fakes.overriding;
 import static io.kagami.broker.metadata.core.TestCluster.PARTITION;
 import static io.kagami.broker.partition.HostedReplica.PLAIN;
@@ -50,6 +45,11 @@ import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
 import org.apache.kafka.common.message.ListOffsetsResponseData;
+import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsPartitionResponse;
+import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
+import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData.OffsetForLeaderPartition;
+import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData.OffsetForLeaderTopic;
+import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData;
 import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -58,7 +58,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Who may read and acknowledge what, on a replica with the offsets 0 to 5. */
 class FetchRulesTest {
@@ -141,8 +140,9 @@ class FetchRulesTest {
                 InstantSource.fixed(Instant.EPOCH),
                 throttle,
                 new RackAwareReader(replica.table, true, 1, 500, new SimpleMeterRegistry()));
-        FetchResponseData response = (FetchResponseData)
-                handler.handle(request(body, fetchVersion), session).toCompletableFuture().join();
+        FetchResponseData response = (FetchResponseData) handler.handle(request(body, fetchVersion), session)
+                .toCompletableFuture()
+                .join();
         PartitionData data = response.responses().getFirst().partitions().getFirst();
         int bytes = data.records().sizeInBytes();
         FetchReader.release(data);
@@ -356,7 +356,8 @@ class FetchRulesTest {
                 .toCompletableFuture()
                 .join();
 
-        assertThat(ends.topics().find("t").partitions().getFirst().leaderEpoch()).isEqualTo(epoch);
+        assertThat(ends.topics().find("t").partitions().getFirst().leaderEpoch())
+                .isEqualTo(epoch);
         assertThat(latest(-1, 1).leaderEpoch()).isEqualTo(epoch);
     }
 
@@ -367,9 +368,14 @@ class FetchRulesTest {
     private ListOffsetsPartitionResponse latest(int replicaId, int leaderEpoch) {
         ListOffsetsTopic topic = new ListOffsetsTopic()
                 .setName("t")
-                .setPartitions(List.of(new ListOffsetsPartition().setTimestamp(-1).setCurrentLeaderEpoch(leaderEpoch)));
-        Request request = request(new ListOffsetsRequestData().setReplicaId(replicaId).setTopics(List.of(topic)), 10);
-        return ((ListOffsetsResponseData) offsets().listOffsets(request, session).toCompletableFuture().join())
+                .setPartitions(
+                        List.of(new ListOffsetsPartition().setTimestamp(-1).setCurrentLeaderEpoch(leaderEpoch)));
+        Request request =
+                request(new ListOffsetsRequestData().setReplicaId(replicaId).setTopics(List.of(topic)), 10);
+        return ((ListOffsetsResponseData) offsets()
+                        .listOffsets(request, session)
+                        .toCompletableFuture()
+                        .join())
                 .topics()
                 .getFirst()
                 .partitions()
@@ -394,17 +400,16 @@ class FetchRulesTest {
     private List<String> listOffsets(int version, long... times) {
         ListOffsetsTopic topic = new ListOffsetsTopic().setName("t");
         LongStream.of(times).forEach(time -> topic.partitions().add(new ListOffsetsPartition().setTimestamp(time)));
-        ListOffsetsResponseData response =
-                (ListOffsetsResponseData) offsets()
-                        .listOffsets(
-                                request(
-                                        new ListOffsetsRequestData()
-                                                .setIsolationLevel(body.isolationLevel())
-                                                .setTopics(List.of(topic)),
-                                        version),
-                                session)
-                        .toCompletableFuture()
-                        .join();
+        ListOffsetsResponseData response = (ListOffsetsResponseData) offsets()
+                .listOffsets(
+                        request(
+                                new ListOffsetsRequestData()
+                                        .setIsolationLevel(body.isolationLevel())
+                                        .setTopics(List.of(topic)),
+                                version),
+                        session)
+                .toCompletableFuture()
+                .join();
         return response.topics().getFirst().partitions().stream()
                 .map(each -> each.errorCode() == 0
                         ? Long.toString(each.offset())

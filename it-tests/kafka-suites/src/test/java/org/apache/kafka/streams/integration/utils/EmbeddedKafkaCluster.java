@@ -1,6 +1,5 @@
 package org.apache.kafka.streams.integration.utils;
 
-import java.util.concurrent.CompletionException;
 import static org.awaitility.Awaitility.await;
 
 import io.kagami.suites.standin.PlainCluster;
@@ -14,6 +13,7 @@ import java.util.Map;
 import java.util.Properties;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionException;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -152,7 +152,7 @@ public final class EmbeddedKafkaCluster {
     private static void until(Callable<Boolean> condition) {
         await().dontCatchUncaughtExceptions()
                 .ignoreException(CompletionException.class)
-.pollInSameThread()
+                .pollInSameThread()
                 .pollDelay(Duration.ZERO)
                 .atMost(Duration.ofMinutes(1))
                 .until(condition);
