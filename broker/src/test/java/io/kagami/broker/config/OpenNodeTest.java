@@ -84,7 +84,8 @@ class OpenNodeTest {
                 "super.users=Group:admins process.roles=controller controller.listener.names=C",
                 "listeners=C://127.0.0.1:1 controller.quorum.voters=1@127.0.0.1:1");
 
-        assertThat(controller.security().authorizer().orElseThrow().superUsers()).containsExactly("Group:admins");
+        assertThat(controller.security().authorizer().orElseThrow().superUsers())
+                .containsExactly("Group:admins");
     }
 
     @ParameterizedTest

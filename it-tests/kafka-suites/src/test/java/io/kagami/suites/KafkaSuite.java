@@ -1,6 +1,5 @@
 package io.kagami.suites;
 
-import java.util.Map;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.suites.Result.Verdict;
@@ -10,6 +9,7 @@ import io.kagami.suites.Worker.Task;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Collectors;
