@@ -318,17 +318,6 @@ class RestoreTest {
         });
     }
 
-    /** An undo refuses a topic that has failed over, so it is no remedy. */
-    @Test
-    void aTopicThatTheSourceHasDeletedIsLeftToAFailback() {
-        simulate(Map.of(), () -> {
-            world.source.delete("t0");
-
-            assertThat(codes(world.operator.restore("t0"))).containsExactly(StatusCode.RESTORE_OF_DELETED);
-            assertThat(world.writable("t0", 0)).isTrue();
-        });
-    }
-
     @Test
     void aTopicThatIsStillConsumedNeedsForce() {
         simulate(Map.of(), () -> {

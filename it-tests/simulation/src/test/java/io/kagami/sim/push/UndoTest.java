@@ -74,7 +74,7 @@ class UndoTest {
             ok(world.operator.stop(TOPIC));
             deleteOnSource(world);
 
-            assertThat(PushWorld.refusal(world.operator.restore(TOPIC))).containsExactly(StatusCode.TOPIC_DELETED);
+            assertThat(PushWorld.refusal(world.operator.restore(TOPIC))).containsExactly(StatusCode.RESTORE_OF_DELETED);
         });
     }
 

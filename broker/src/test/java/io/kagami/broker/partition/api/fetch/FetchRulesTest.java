@@ -295,6 +295,7 @@ class FetchRulesTest {
         "epoch,   '', 2,  0, FENCED_LEADER_EPOCH",
         "epoch,   '', 2,  1, NOT_LEADER_OR_FOLLOWER",
         "isr,     '', 2, -1, NOT_LEADER_OR_FOLLOWER",
+        "fenced,  '', 2, -1, NOT_LEADER_OR_FOLLOWER",
         "disk,    '', 2, -1, NOT_LEADER_OR_FOLLOWER",
         "lease,   '', 2, -1, NOT_LEADER_OR_FOLLOWER"
     })
@@ -304,6 +305,10 @@ class FetchRulesTest {
         switch (change) {
             case "epoch" -> replica.apply(new TopicRecord.LeaderEpochRaised(PARTITION.topicId(), 0, 1));
             case "isr" -> replica.fence(1);
+            case "fenced" -> {
+                replica.table.watch(replica.cluster::state);
+                replica.cluster.fence(1);
+            }
             case "disk" -> replica.failDisk();
             case "lease" -> replica.replica().role().suspendLease(System.nanoTime());
             default -> {}
