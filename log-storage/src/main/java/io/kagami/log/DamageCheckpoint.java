@@ -26,8 +26,8 @@ import java.util.zip.CRC32C;
  * removed after they have left it. Writer only, except for {@link #keepBytes}.
  */
 final class DamageCheckpoint {
-    private static final Pattern ENTRY =
-            Pattern.compile("([0-9]{1,18}) ([0-9]{1,18}) ([0-9]{1,18}) (PENDING|LOST|COPIED|RECORDED) [0-9a-f]+");
+    private static final Pattern ENTRY = Pattern.compile(
+            "([0-9]{1,18}) ([0-9]{1,18}) ([0-9]{1,18}) (PENDING|LOST|COPIED|RECORDED|ACCEPTED) [0-9a-f]+");
 
     private final Disk disk;
     private final Path directory;

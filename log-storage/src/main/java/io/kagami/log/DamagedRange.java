@@ -13,12 +13,14 @@ public record DamagedRange(long startOffset, long endOffset, long affectedOffset
     public enum State {
         /** An intact copy may exist. Reads of the range fail, so that no client skips it. */
         PENDING,
-        /** No intact copy exists. Reads skip the range. */
+        /** No intact copy exists. The fetches of consumers fail, and all other reads skip the range. */
         LOST,
         /** As {@link #LOST}, but this log has only found the placeholders, usually because it has copied them from a leader. */
         COPIED,
         /** As {@link #LOST}, and the loss ledger has the range. */
-        RECORDED
+        RECORDED,
+        /** An operator has acknowledged the ledger's entry, so consumers skip the range too. */
+        ACCEPTED
     }
 
     static DamagedRange pending(long startOffset, long endOffset) {
@@ -32,6 +34,10 @@ public record DamagedRange(long startOffset, long endOffset, long affectedOffset
 
     public boolean isPending() {
         return state == State.PENDING;
+    }
+
+    public boolean isAccepted() {
+        return state == State.ACCEPTED;
     }
 
     /** Whether the range is lost and the loss ledger may lack it. */

@@ -27,7 +27,7 @@ public final class LogFetches {
 
     /** Serves recent appends, and evicted batches from their cache. Empty if the fetch needs the disk. */
     public Optional<Fetched> cached(LogFetch fetch) {
-        long upper = view.belowDamage(fetch.offset(), fetch.upperOffset());
+        long upper = view.belowDamage(fetch);
         if (!view.hasOffsets(fetch.offset(), upper)) {
             return Optional.of(Fetched.NOTHING);
         }
@@ -105,7 +105,7 @@ public final class LogFetches {
      * log has changed so that another load is needed.
      */
     public Optional<Fetched> take(LogLoad.Result loaded, LogFetch fetch) {
-        long upper = view.belowDamage(fetch.offset(), fetch.upperOffset());
+        long upper = view.belowDamage(fetch);
         if (loaded.isEmpty()) {
             return upper <= loaded.upperOffset() ? Optional.of(Fetched.NOTHING) : Optional.empty();
         }

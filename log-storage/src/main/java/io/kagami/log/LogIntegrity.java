@@ -78,9 +78,10 @@ public final class LogIntegrity {
     }
 
     private void judge(Examination exam) throws IOException {
-        boolean unknownPlaceholders = exam.ranges(Kind.PLACEHOLDER).stream().anyMatch(hole -> exam.view()
-                .damageIn(hole.startOffset(), hole.endOffset())
-                .isEmpty());
+        boolean unknownPlaceholders = exam.ranges(Kind.PLACEHOLDER).stream()
+                .anyMatch(hole -> exam.view()
+                        .damageIn(hole.startOffset(), hole.endOffset())
+                        .isEmpty());
         if (!exam.isIntact() || unknownPlaceholders) {
             exam.segment().integrity().suspect(true);
             onSuspect();
@@ -185,11 +186,10 @@ public final class LogIntegrity {
         return repair.result();
     }
 
-    /** The ledger has this lost range. Writer only. */
-    public void onRecorded(DamagedRange lost) {
+    /** The ledger has recorded this lost range, or its acknowledgement. Does nothing if a repair has changed the range meanwhile. Writer only. */
+    public void advance(DamagedRange lost, DamagedRange.State next) {
         if (log.view().damage().contains(lost)) {
-            log.repair(() -> log.damage()
-                    .replace(lost.startOffset(), lost.endOffset(), List.of(lost.in(DamagedRange.State.RECORDED))));
+            log.repair(() -> log.damage().replace(lost.startOffset(), lost.endOffset(), List.of(lost.in(next))));
         }
     }
 }

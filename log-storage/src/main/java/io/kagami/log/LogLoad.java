@@ -129,7 +129,7 @@ public final class LogLoad {
 
     /** Reads and verifies the batches. Those for a follower are all verified, since they have come from the disk. */
     public Result finish() {
-        long upper = view.belowDamage(fetch.offset(), fetch.upperOffset());
+        long upper = view.belowDamage(fetch);
         Optional<LogSlice> found = fetch.kind().isConsumer()
                 ? view.readForConsumer(fetch.offset(), upper, fetch.bytesMax(), true)
                 : view.readVerified(fetch.offset(), upper, fetch.bytesMax(), true);

@@ -259,13 +259,12 @@ final class SegmentedView implements LogView {
                 null);
     }
 
-    /** Whether the segment is sealed, and neither a repair nor the ledger still has to deal with it. */
+    /** Whether the segment is sealed, and neither a repair nor an operator still has to deal with it. */
     boolean isSettled(int index) {
         Segment segment = segments.get(index);
         return index + 1 < segments.count()
                 && !segment.integrity().isSuspect()
-                && damageIn(segment.baseOffset(), endOffsetOf(index)).stream()
-                        .noneMatch(range -> range.isPending() || range.isUnrecordedLoss());
+                && damageIn(segment.baseOffset(), endOffsetOf(index)).stream().allMatch(DamagedRange::isAccepted);
     }
 
     /** What retention chooses from: the chunks of the evicted range, and then the segments. */
@@ -420,14 +419,24 @@ final class SegmentedView implements LogView {
     }
 
     /** Ends a read before the next pending range, because a client would skip its placeholders. */
-    long belowDamage(long offset, long upperOffset) {
+    private long belowDamage(long offset, long upperOffset) {
+        return belowDamage(offset, upperOffset, false);
+    }
+
+    /** A consumer's fetch also ends before a loss that no operator has accepted. */
+    long belowDamage(LogFetch fetch) {
+        return belowDamage(fetch.offset(), fetch.upperOffset(), fetch.kind().isConsumer());
+    }
+
+    private long belowDamage(long offset, long upperOffset, boolean consumer) {
         long upper = upperOffset;
         for (int i = 0; i < damage.size(); i++) {
             DamagedRange range = damage.get(i);
-            if (range.isPending() && range.endOffset() > offset && range.affectedOffset() < upper) {
+            boolean stops = consumer ? !range.isAccepted() : range.isPending();
+            if (stops && range.endOffset() > offset && range.affectedOffset() < upper) {
                 upper = range.affectedOffset();
                 if (upper <= offset && offset < upperOffset) {
-                    throw awaitsRepair(range);
+                    throw range.isPending() ? awaitsRepair(range) : new UnacceptedLoss(describe(range) + " are lost");
                 }
             }
         }
@@ -435,9 +444,12 @@ final class SegmentedView implements LogView {
     }
 
     private StorageFault awaitsRepair(DamagedRange range) {
-        String text = "offsets " + range.affectedOffset() + " to " + (range.endOffset() - 1) + " of " + name
-                + " are damaged and await a repair";
+        String text = describe(range) + " are damaged and await a repair";
         return new StorageFault(text, new Damage(text));
+    }
+
+    private String describe(DamagedRange range) {
+        return "offsets " + range.affectedOffset() + " to " + (range.endOffset() - 1) + " of " + name;
     }
 
     @Override

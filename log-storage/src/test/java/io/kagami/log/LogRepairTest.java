@@ -219,7 +219,7 @@ class LogRepairTest {
         assertThatThrownBy(() -> offsets(damaged)).isInstanceOf(StorageFault.class);
 
         damaged.repair();
-        damaged.integrity().onRecorded(DamagedRange.pending(5, 6).in(State.LOST));
+        damaged.integrity().advance(DamagedRange.pending(5, 6).in(State.LOST), State.RECORDED);
         damaged.crashAndStart();
         assertThat(damaged.view().damage())
                 .containsExactly(DamagedRange.pending(5, 6).in(State.RECORDED));

@@ -338,8 +338,8 @@ final class LocalPartition implements Replica {
     }
 
     @Override
-    public CompletionStage<?> onLossRecorded(DamagedRange range) {
-        return change(() -> log.integrity().orElseThrow().onRecorded(range));
+    public CompletionStage<?> advanceLoss(DamagedRange range, DamagedRange.State next) {
+        return change(() -> log.integrity().orElseThrow().advance(range, next));
     }
 
     @Override

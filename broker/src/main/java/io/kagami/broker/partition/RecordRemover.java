@@ -313,8 +313,8 @@ public final class RecordRemover {
         return new Repaired(result, lost);
     }
 
-    /** What repairs have given up, and the ledger may still lack. Any thread. */
-    public List<DamagedRange> unrecordedLosses() {
+    /** What repairs have given up, and the ledger may still lack. */
+    private List<DamagedRange> unrecordedLosses() {
         return partition.view().damage().stream()
                 .filter(DamagedRange::isUnrecordedLoss)
                 .toList();

@@ -45,7 +45,8 @@ public interface Replica extends Partition {
     /** Empty while the replica is offline. */
     Optional<LogIntegrity> integrity();
 
-    CompletionStage<?> onLossRecorded(DamagedRange range);
+    /** See {@link LogIntegrity#advance}. */
+    CompletionStage<?> advanceLoss(DamagedRange range, DamagedRange.State next);
 
     /**
      * Whether this follower must not fetch yet, because its log ends with placeholders, which would count as acknowledged batches. It then

@@ -461,7 +461,7 @@ public final class RequestHandlers {
                         mirrors.inspections(),
                         mirrors.states()::readState,
                         backup.upkeep().map(Upkeep::copy)));
-        repairs.recordLossesIn(mirrors::onLoss);
+        repairs.recordLossesIn(mirrors::onLoss, mirrors.damage()::unacknowledged);
         backup.offloadRepair().ifPresent(repair -> repairs.include(repair, mirrors.damage()::propose));
         ScrubCheckpoint checkpoint = new ScrubCheckpoint(
                 new WatchedDisk(new FileDisk(), storage.watch()),

@@ -21,10 +21,12 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
 
 /**
  * Joins the two places that know damage: a broker reports a range until it is repaired or in the ledger, and the ledger until it is
@@ -47,8 +49,17 @@ public final class KnownDamage {
 
     public CompletionStage<Void> record(Repairs.Damage lost) {
         return ledger.addLoss(
-                entry(lost, null, "the stored batches were damaged and no intact copy was found; consumers skip them"),
+                entry(
+                        lost,
+                        null,
+                        "the stored batches were damaged and no intact copy was found; consumers fail there, and skip them once this entry is acknowledged"),
                 lost.range().state() == DamagedRange.State.COPIED);
+    }
+
+    /** The topics with unacknowledged losses. An operator acknowledges whole topics, and one entry can stand for others. */
+    public CompletionStage<Set<Uuid>> unacknowledged() {
+        return ledger.openLosses(Wait.PATIENTLY)
+                .thenApply(open -> open.stream().map(LedgerEntry::topicId).collect(Collectors.toSet()));
     }
 
     /** Records the loss of offloaded batches once for each object, and completes with whether it is acknowledged. */

@@ -31,14 +31,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.apache.kafka.common.Uuid;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -68,7 +69,7 @@ public final class RepairLoop implements Repairs, AutoCloseable {
     private final ExecutorService reader = Platform.current().newPool("repair-donor", 1);
     private final Map<LogIntegrity, Episode> episodes = new ConcurrentHashMap<>();
     private volatile Totals totals = new Totals(0, 0, 0);
-    private volatile Function<Damage, CompletionStage<?>> ledger;
+    private volatile Optional<LossReports> losses = Optional.empty();
     private volatile Optional<OffloadRepair> offloaded = Optional.empty();
     private volatile boolean attempting;
     private volatile boolean closed;
@@ -79,7 +80,6 @@ public final class RepairLoop implements Repairs, AutoCloseable {
     private static final class Episode {
         private volatile String obstacle = "";
         private volatile List<DamagedRange> suspects = List.of();
-        private CompletableFuture<?> recording = CompletableFuture.completedFuture(null);
         private int attempts;
         private long dueMs;
         private long resignationDueMs;
@@ -157,7 +157,7 @@ public final class RepairLoop implements Repairs, AutoCloseable {
         throw new Donor.Unavailable("this node no longer has the replica");
     }
 
-    private static Damage describe(Replica replica, DamagedRange range, String obstacle) {
+    static Damage describe(Replica replica, DamagedRange range, String obstacle) {
         return new Damage(replica.topic(), replica.topicId(), replica.partition(), range, obstacle);
     }
 
@@ -178,8 +178,9 @@ public final class RepairLoop implements Repairs, AutoCloseable {
     }
 
     @Override
-    public void recordLossesIn(Function<Damage, CompletionStage<?>> recorder) {
-        ledger = recorder;
+    public void recordLossesIn(
+            Function<Damage, CompletionStage<?>> ledger, Supplier<CompletionStage<Set<Uuid>>> unacknowledged) {
+        losses = Optional.of(new LossReports(ledger, unacknowledged));
     }
 
     private void tick() {
@@ -196,7 +197,7 @@ public final class RepairLoop implements Repairs, AutoCloseable {
                     episode.attempts = news ? 0 : episode.attempts;
                     attempt(each.replica(), each.log(), episode, donors);
                 }
-                record(each.replica(), episode);
+                losses.ifPresent(reports -> reports.record(each.replica()));
             } catch (Pace.Stopped e) {
                 return;
             } catch (StaleViewException e) {
@@ -208,6 +209,8 @@ public final class RepairLoop implements Repairs, AutoCloseable {
                 attempting = false;
             }
         }
+        losses.ifPresent(reports -> reports.acceptAcknowledged(
+                damaged.stream().map(Damaged::replica).toList()));
     }
 
     /** A restore makes the source a donor again, and so reopens the ranges that a failover gave up. */
@@ -285,22 +288,6 @@ public final class RepairLoop implements Repairs, AutoCloseable {
             LOG.warn("{} is repaired without a change of its leader: {}", replica, Causes.rootMessage(failure));
             return null;
         });
-    }
-
-    private void record(Replica replica, Episode episode) {
-        if (ledger == null || !episode.recording.isDone()) {
-            return;
-        }
-        episode.recording = CompletableFuture.allOf(replica.remover().unrecordedLosses().stream()
-                        .map(range -> ledger.apply(describe(replica, range, ""))
-                                .thenCompose(entry -> replica.onLossRecorded(range))
-                                .toCompletableFuture())
-                        .toArray(CompletableFuture<?>[]::new))
-                .exceptionally(failure -> {
-                    // The check reports the range meanwhile.
-                    LOG.debug("A loss in {} is not in the ledger yet: {}", replica, Causes.rootMessage(failure));
-                    return null;
-                });
     }
 
     private static long nowMs() {

@@ -4,8 +4,10 @@ import io.kagami.broker.partition.Replica;
 import io.kagami.log.DamagedRange;
 import io.kagami.log.clean.Pace;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
 
 /** The integrity of this broker's replicas. Whatever finds damage, its repair starts by itself. Thread-safe. */
@@ -39,6 +41,10 @@ public interface Repairs {
     /** Starts that repair with this broker's donors, and reports its damage too. */
     void include(OffloadRepair repair, OffloadRepair.Ledger losses);
 
-    /** The ledger is called for each lost range until its stage succeeds. Other replicas may report the same range. */
-    void recordLossesIn(Function<Damage, CompletionStage<?>> ledger);
+    /**
+     * @param ledger called for each lost range until its stage succeeds; other replicas may report the same range
+     * @param unacknowledged the topics whose recorded losses still wait for an operator
+     */
+    void recordLossesIn(
+            Function<Damage, CompletionStage<?>> ledger, Supplier<CompletionStage<Set<Uuid>>> unacknowledged);
 }

@@ -41,7 +41,7 @@ public record ScrubStatus(
     /** The ledger reports the other ranges, because only it knows whether they are acknowledged. */
     public List<Repairs.Damage> unrecorded() {
         return damage.stream()
-                .filter(each -> each.range().state() != DamagedRange.State.RECORDED)
+                .filter(each -> each.range().isPending() || each.range().isUnrecordedLoss())
                 .toList();
     }
 

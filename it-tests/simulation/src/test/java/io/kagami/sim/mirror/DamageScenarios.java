@@ -164,8 +164,9 @@ abstract class DamageScenarios extends PartitionScenarios {
         world.await(
                 "the recorded losses",
                 () -> world.world.nodes().stream()
+                        .filter(Node::running)
                         .flatMap(node -> node.repairs().damage().stream())
-                        .allMatch(damage -> damage.range().state() == DamagedRange.State.RECORDED));
+                        .allMatch(damage -> damage.range().state().compareTo(DamagedRange.State.RECORDED) >= 0));
         Operator.CliResult result = world.operator.cli("ledger", "--acknowledge");
         assertThat(result.exitCode()).as("%s", result).isZero();
     }

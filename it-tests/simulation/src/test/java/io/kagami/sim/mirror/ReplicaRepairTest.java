@@ -11,6 +11,8 @@ import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.raft.store.StoreDamaged;
+import io.kagami.sim.client.RequestFailed;
+import io.kagami.sim.client.ShareMember;
 import io.kagami.sim.disk.Decay;
 import io.kagami.sim.fault.DiskAudit;
 import io.kagami.sim.fault.Health;
@@ -280,7 +282,6 @@ class ReplicaRepairTest extends DamageScenarios {
                 assertThat(scrub()).isOne();
                 ok(world.operator.stop("all"));
                 assertAllRecordsExcept(lost);
-                acknowledgeLosses();
                 assertThat(world.operator.ledger())
                         .filteredOn(LedgerEntry::kind, LedgerEntry.Kind.DAMAGED)
                         .hasSize(losses);
@@ -310,7 +311,7 @@ class ReplicaRepairTest extends DamageScenarios {
             world.run(5_000);
             assertThat(empty.repairs().damage())
                     .extracting(damage -> damage.range().state())
-                    .containsExactly(DamagedRange.State.RECORDED);
+                    .containsExactly(DamagedRange.State.ACCEPTED);
             assertThat(world.operator.ledger())
                     .filteredOn(LedgerEntry::kind, LedgerEntry.Kind.DAMAGED)
                     .hasSize(1);
@@ -393,8 +394,10 @@ class ReplicaRepairTest extends DamageScenarios {
             assertAllRecordsExcept(lost);
             Node damaged = followers(T0).get(0);
             Node dead = followers(T0).get(1);
-            world.await("the recorded loss", () -> damaged.repairs().damage().stream()
-                    .anyMatch(damage -> damage.range().state() == DamagedRange.State.RECORDED));
+            world.await(
+                    "the accepted loss",
+                    () -> damaged.repairs().damage().stream()
+                            .anyMatch(damage -> damage.range().isAccepted()));
             damaged.stop().join();
             dead.kill();
             Harm.SHORTENED.to(batch(damaged, 1, 8));
@@ -402,11 +405,58 @@ class ReplicaRepairTest extends DamageScenarios {
             world.run(60_000);
             assertThat(damaged.repairs().damage())
                     .extracting(damage -> damage.range().state())
-                    .containsExactly(DamagedRange.State.RECORDED);
+                    .containsExactly(DamagedRange.State.ACCEPTED);
         });
     }
 
+    @Test
+    void noConsumerPassesALossBeforeItIsAcknowledged() {
+        onThreeNodes(() -> {
+            acceptLoss();
+            world.source.stopAll();
+            ok(world.operator.stop("all"));
+            Located lost = batch(leader(), 1, 1);
+            long offset = lost.batch().baseOffset();
+            world.world.nodes().forEach(node -> Harm.VALUE.to(batch(node, 1, 1)));
+            assertThat(scrub()).isOne();
+            world.run(10_000);
+            leader().kill();
+            world.restartAll();
+            Health.awaitRecovery(world.world);
+
+            assertThat(consume(0, offset)).isEqualTo(produced().headMap(offset));
+            assertThat(consume(lost.batch().nextOffset(), source.end))
+                    .isEqualTo(produced().tailMap(lost.batch().nextOffset()));
+            assertThat(errorOf(() -> world.applications.records.consume(T0, 0, source.end)))
+                    .isEqualTo(Errors.CORRUPT_MESSAGE);
+            ShareMember member = new ShareMember(world.applications.client, "queue", "member");
+            member.configure(Map.of("share.auto.offset.reset", "earliest"));
+            world.await("the assignment", () -> member.join("t0"));
+            world.await(
+                    "the share consumer's error",
+                    () -> errorOf(() -> assertThat(member.fetch(T0, 100, false, 100))
+                                    .allMatch(delivery -> delivery.offset() < offset))
+                            == Errors.CORRUPT_MESSAGE);
+            assertAllRecordsExcept(lost);
+        });
+    }
+
+    private Errors errorOf(Runnable request) {
+        world.applications.client.refresh();
+        try {
+            request.run();
+            return Errors.NONE;
+        } catch (RequestFailed e) {
+            return e.error();
+        }
+    }
+
+    /** Acknowledges the loss first. */
     private void assertAllRecordsExcept(Located lost) {
+        world.await(
+                "the error for consumers",
+                () -> errorOf(() -> world.applications.records.consume(T0, 0, source.end)) == Errors.CORRUPT_MESSAGE);
+        acknowledgeLosses();
         Map<Long, SimpleRecord> rest = produced();
         rest.keySet()
                 .removeIf(offset -> offset >= lost.batch().baseOffset()

@@ -61,6 +61,7 @@ class SoleReplicaRepairTest extends DamageScenarios {
                 .containsExactly(tuple(LedgerEntry.Kind.DAMAGED, firstOffset, lastOffset));
         NavigableMap<Long, SimpleRecord> rest = produced();
         rest.subMap(firstOffset, lastOffset + 1).clear();
+        acknowledgeLosses();
         assertThat(consume(0, source.end)).isEqualTo(rest);
     }
 
@@ -207,12 +208,12 @@ class SoleReplicaRepairTest extends DamageScenarios {
             assertThat(scrub()).isOne();
 
             for (int starts = 0; starts < 2; starts++) {
-                assertOnlyLoss(lost.batch().baseOffset(), lost.batch().lastOffset());
                 assertThat(checkErrors()).anyMatch(naming(StatusCode.DAMAGE_LOST, lost.batch()));
                 world.crash();
                 produce(1);
                 world.await("the next batch", () -> copy().end() == source.end);
             }
+            assertOnlyLoss(lost.batch().baseOffset(), lost.batch().lastOffset());
         });
     }
 
@@ -319,6 +320,7 @@ class SoleReplicaRepairTest extends DamageScenarios {
             NavigableMap<Long, SimpleRecord> rest = produced();
             rest.subMap(marker.batch().baseOffset(), end).clear();
             rest.remove(committed);
+            acknowledgeLosses();
             assertThat(consume(0, source.end)).isEqualTo(rest);
         });
     }

@@ -235,11 +235,8 @@ final class WaitingShareFetch {
 
     private void fail(PartitionId key, ShareReader reader, Exception failure) {
         reader.logFailure(failure);
-        found.put(
-                key,
-                empty(key)
-                        .setErrorCode(Errors.KAFKA_STORAGE_ERROR.code())
-                        .setErrorMessage(Errors.KAFKA_STORAGE_ERROR.message()));
+        Errors error = FetchReader.errorOf(failure);
+        found.put(key, empty(key).setErrorCode(error.code()).setErrorMessage(error.message()));
     }
 
     static PartitionData empty(PartitionId key) {

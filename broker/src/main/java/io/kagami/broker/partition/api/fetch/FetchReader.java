@@ -14,6 +14,7 @@ import io.kagami.log.LogView.EpochEnd;
 import io.kagami.log.NotLocalException;
 import io.kagami.log.StaleViewException;
 import io.kagami.log.StorageFault;
+import io.kagami.log.UnacceptedLoss;
 import io.kagami.protocol.codec.SliceRecords;
 import java.util.ArrayList;
 import java.util.List;
@@ -121,8 +122,13 @@ public final class FetchReader {
             return readLog(wanted, partition, committed, room);
         } catch (StorageFault | StaleViewException e) {
             logFailure(partition, wanted.offset(), e);
-            return failed(wanted, partition, Errors.KAFKA_STORAGE_ERROR);
+            return failed(wanted, partition, errorOf(e));
         }
+    }
+
+    /** Clients retry a storage error silently, but pass a corrupt message on to the application. */
+    public static Errors errorOf(Exception failure) {
+        return failure instanceof UnacceptedLoss ? Errors.CORRUPT_MESSAGE : Errors.KAFKA_STORAGE_ERROR;
     }
 
     /** Clients retry until damage is repaired, and the repair logs it once. Views are stale while it replaces a segment. A failing bucket is a finding. */
