@@ -99,7 +99,12 @@ public final class ReadLease {
     }
 
     public synchronized boolean isHeld(int leaderEpoch, long nowNanos) {
+        return hasTimeLeft(nowNanos) && isServing(offer(leaderEpoch, nowNanos));
+    }
+
+    /** Whether a leader has responded recently, in whatever epoch. */
+    public synchronized boolean hasTimeLeft(long nowNanos) {
         Long expires = renewal.expiresNanos;
-        return expires != null && nowNanos - expires < 0 && isServing(offer(leaderEpoch, nowNanos));
+        return expires != null && nowNanos - expires < 0;
     }
 }

@@ -8,7 +8,7 @@ import java.util.function.ObjLongConsumer;
 /**
  * What the fetchers of a broker share.
  *
- * @param servesConsumers whether this broker's followers do
+ * @param servesConsumers whether leaders may send consumers to this broker's followers, which then ask for each new high watermark at once
  */
 record FetcherContext(
         int self,

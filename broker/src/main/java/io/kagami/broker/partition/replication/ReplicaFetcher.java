@@ -92,7 +92,7 @@ final class ReplicaFetcher {
     private final Map<PartitionId, Long> waiting = new LinkedHashMap<>();
 
     private final Map<PartitionId, Long> backoffsMs = new HashMap<>();
-    /** As last sent for the partitions in the session; empty unless this broker's followers serve consumers. */
+    /** As last sent for the partitions in the session. */
     private final Map<PartitionId, Offer> offers = new HashMap<>();
 
     /** Partitions whose offer may differ from the one that was sent. */
@@ -123,7 +123,7 @@ final class ReplicaFetcher {
             backoffsMs.remove(id);
             pause(id, 0);
             assigned.put(id, assignment);
-        } else if (offers.containsKey(id)) {
+        } else if (context.servesConsumers() && offers.containsKey(id)) {
             offersToCheck.add(id);
         }
     }
@@ -327,8 +327,8 @@ final class ReplicaFetcher {
 
     private FetchPartition partition(PartitionId id, Slot slot) {
         Offer offer = offer(assigned.get(id));
+        offers.put(id, offer);
         if (context.servesConsumers()) {
-            offers.put(id, offer);
             offersToCheck.add(id);
         }
         return new FetchPartition()
@@ -403,8 +403,7 @@ final class ReplicaFetcher {
     private CompletableFuture<?> apply(PartitionId id, Slot asked, PartitionData data, InlineAppends inline) {
         Assignment assignment = assigned.get(id);
         Errors error = Errors.forCode(data.errorCode());
-        if (context.servesConsumers()
-                && (error != Errors.NONE || data.divergingEpoch().epoch() >= 0)) {
+        if (error != Errors.NONE || data.divergingEpoch().epoch() >= 0) {
             assignment.replica().role().lease().revoke();
         }
         if (!LeaderResponse.isApplicable(error)) {

@@ -71,7 +71,8 @@ public final class RackReads {
         return fetchFrom(node, partition, offset, bytesMax, near.rack());
     }
 
-    private Records.Fetched fetchFrom(Node node, TopicPartition partition, long offset, int bytesMax, String rack) {
+    /** @param rack empty if the consumer names none */
+    public Records.Fetched fetchFrom(Node node, TopicPartition partition, long offset, int bytesMax, String rack) {
         Uuid topicId = client.topicId(partition.topic());
         FetchRequestData request = new FetchRequestData()
                 .setRackId(rack)

@@ -21,7 +21,7 @@ import java.util.function.Predicate;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Reads one partition for a consumer that names its rack (KIP-392). The leader sends the consumer to a follower in that rack. A follower
+ * Reads one partition for a consumer that followers may serve (KIP-392). The leader sends the consumer to a follower in its rack. A follower
  * either serves committed records or sends the consumer back, so only the leader ever declares an offset out of range. Any thread; never waits.
  */
 public final class RackAwareReader {
@@ -109,8 +109,22 @@ public final class RackAwareReader {
                     Errors fenced = EpochAnswers.fence(wanted.currentLeaderEpoch(), leaderEpoch);
                     return fenced == Errors.NONE
                             ? serve(wanted, replica, leaderEpoch, committed, room)
+                                    .or(() -> awaitLeader(wanted, topic, replica, committed, room))
                             : Optional.of(FetchReader.failed(wanted, null, fenced));
                 }));
+    }
+
+    /** Right after an election, a follower has no records for its consumers until the new leader has confirmed its log, or its old lease has run out. */
+    private Optional<Found> awaitLeader(
+            Wanted wanted, TopicImage topic, Replica replica, boolean committed, Room room) {
+        PartitionImage partition = topic.partition(replica.partition());
+        ReadLease lease = replica.role().lease();
+        return isInSync(partition, self)
+                        && !lease.isConfirmed(partition.leaderEpoch())
+                        && lease.hasTimeLeft(Platform.nanoTime())
+                ? Optional.of(FetchReader.read(wanted, replica, committed, room.none()))
+                        .filter(found -> !found.atOnce())
+                : Optional.empty();
     }
 
     private Optional<Replica> replica(TopicImage topic, Named key) {
