@@ -39,6 +39,7 @@ import io.kagami.broker.partition.PartitionLoops;
 import io.kagami.broker.partition.PartitionTable;
 import io.kagami.broker.partition.replication.DirectoryAuditLoop;
 import io.kagami.broker.security.auth.BrokerSecurity;
+import io.kagami.broker.security.quota.AddressQuotas;
 import io.kagami.broker.server.BoundAddresses;
 import io.kagami.broker.server.BrokerOptions;
 import io.kagami.broker.server.ClusterMember;
@@ -348,6 +349,7 @@ public final class Broker implements AutoCloseable {
         started.add("leaderships", member::handOver);
         served = true;
         wired.services().scrub().start();
+        server.limits().applyQuota(new AddressQuotas(() -> cluster.image().security(), Platform::nanoTime)::admit);
         server.start();
         if (config.metricsListener() != null) {
             wired.services().reachability().start(cluster, server.io());

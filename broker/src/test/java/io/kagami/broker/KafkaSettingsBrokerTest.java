@@ -1,6 +1,7 @@
 package io.kagami.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import io.kagami.broker.config.BrokerConfigReader;
@@ -8,10 +9,20 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
+import org.apache.kafka.common.message.AlterClientQuotasRequestData;
+import org.apache.kafka.common.message.AlterClientQuotasRequestData.EntityData;
+import org.apache.kafka.common.message.AlterClientQuotasRequestData.EntryData;
+import org.apache.kafka.common.message.AlterClientQuotasRequestData.OpData;
+import org.apache.kafka.common.message.AlterClientQuotasResponseData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
+import org.apache.kafka.common.message.CreateTopicsRequestData;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
+import org.apache.kafka.common.message.CreateTopicsResponseData;
+import org.apache.kafka.common.message.DeleteTopicsRequestData;
+import org.apache.kafka.common.message.DeleteTopicsResponseData;
 import org.apache.kafka.common.message.DescribeClientQuotasRequestData;
 import org.apache.kafka.common.message.DescribeClientQuotasRequestData.ComponentData;
 import org.apache.kafka.common.message.DescribeClientQuotasResponseData;
@@ -20,6 +31,7 @@ import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.message.ListTransactionsRequestData;
 import org.apache.kafka.common.message.ListTransactionsResponseData;
+import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.StreamsGroupDescribeRequestData;
 import org.apache.kafka.common.message.StreamsGroupDescribeResponseData;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
@@ -101,6 +113,74 @@ class KafkaSettingsBrokerTest {
                         ((ListTransactionsResponseData) client.call(2, new ListTransactionsRequestData()))
                                 .transactionStates())
                 .isEmpty());
+    }
+
+    private Errors setQuota(String type, String name, String key, double value) throws IOException {
+        EntryData entry = new EntryData()
+                .setEntity(List.of(new EntityData().setEntityType(type).setEntityName(name)))
+                .setOps(List.of(new OpData().setKey(key).setValue(value)));
+        var response = (AlterClientQuotasResponseData)
+                client.call(1, new AlterClientQuotasRequestData().setEntries(List.of(entry)));
+        return Errors.forCode(response.entries().getFirst().errorCode());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "ip, localhost, connection_creation_rate, 1",
+        "ip, 192.0.2.1, connection_creation_rate, 0.5",
+        "ip, 192.0.2.1, producer_byte_rate, 1",
+        "user, app, connection_creation_rate, 1"
+    })
+    void aQuotaThatWouldHaveNoEffectIsRefused(String type, String name, String key, double value) throws IOException {
+        start("");
+        assertThat(setQuota(type, name, key, value)).isEqualTo(Errors.INVALID_REQUEST);
+    }
+
+    @Test
+    void theQuotaOfAnAddressClosesItsSurplusConnectionsAlsoAfterARestart() throws IOException {
+        start("");
+        assertThat(setQuota("ip", "127.0.0.1", "connection_creation_rate", 1)).isEqualTo(Errors.NONE);
+        client.close();
+        broker.close();
+        start("");
+
+        int served = 0;
+        for (int i = 0; i < 100; i++) {
+            try (RawClient another = new RawClient(broker.addresses().get("PLAINTEXT"))) {
+                served += catchThrowable(() -> another.call(9, new MetadataRequestData())) == null ? 1 : 0;
+            }
+        }
+
+        assertThat(served).isBetween(9, 50);
+    }
+
+    private CreateTopicsResponseData create(int version, String name, int partitions) throws IOException {
+        CreateTopicsRequestData request = new CreateTopicsRequestData();
+        request.topics()
+                .add(new CreatableTopic()
+                        .setName(name)
+                        .setNumPartitions(partitions)
+                        .setReplicationFactor((short) 1));
+        return (CreateTopicsResponseData) client.call(version, request);
+    }
+
+    @Test
+    void aClientThatHasUsedUpItsMutationsIsRefusedAndAnOldOneIsPaused() throws IOException {
+        start("");
+        assertThat(setQuota("client-id", null, "controller_mutation_rate", 0.5)).isEqualTo(Errors.NONE);
+
+        assertThat(create(7, "a", 3).topics().find("a").errorCode()).isZero();
+        assertThat(create(7, "a", 30).topics().find("a").errorCode()).isEqualTo(Errors.TOPIC_ALREADY_EXISTS.code());
+        var deleted =
+                (DeleteTopicsResponseData) client.call(5, new DeleteTopicsRequestData().setTopicNames(List.of("a")));
+        assertThat(deleted.responses().find("a").errorCode()).isZero();
+
+        CreateTopicsResponseData refused = create(7, "b", 1);
+        assertThat(refused.topics().find("b").errorCode()).isEqualTo(Errors.THROTTLING_QUOTA_EXCEEDED.code());
+        assertThat(refused.throttleTimeMs()).isBetween(1, 2_000);
+        CreateTopicsResponseData old = create(5, "b", 20);
+        assertThat(old.topics().find("b").errorCode()).isZero();
+        assertThat(old.throttleTimeMs()).isBetween(30_000, 42_000);
     }
 
     @ParameterizedTest

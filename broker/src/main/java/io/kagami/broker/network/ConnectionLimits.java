@@ -4,6 +4,7 @@ import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /** Counts connections, in all and from each address, and says which are too many. Any thread. */
 public final class ConnectionLimits {
@@ -22,6 +23,7 @@ public final class ConnectionLimits {
 
     private final Map<InetAddress, Integer> open = new HashMap<>();
     private Limits limits;
+    private Predicate<InetAddress> quota = from -> true;
     private int all;
     private int reserved;
 
@@ -32,6 +34,11 @@ public final class ConnectionLimits {
     /** For connections that come from now on; those that are open stay. */
     public synchronized void set(Limits wanted) {
         limits = wanted;
+    }
+
+    /** @param admit counts a connection against the quota of its address, or refuses it */
+    public synchronized void applyQuota(Predicate<InetAddress> admit) {
+        quota = admit;
     }
 
     /** The open connections that count against {@code max.connections}. */
@@ -53,6 +60,9 @@ public final class ConnectionLimits {
             return Optional.of(
                     others + " connections of this address are open, as many as max.connections.per.ip or its"
                             + " override allows");
+        }
+        if (!quota.test(from)) {
+            return Optional.of("this address connects more often than its quota connection_creation_rate allows");
         }
         open.put(from, others + 1);
         all++;

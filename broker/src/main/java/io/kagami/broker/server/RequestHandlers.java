@@ -67,6 +67,7 @@ import io.kagami.broker.security.certificate.ListenerCertificates;
 import io.kagami.broker.security.certificate.MirrorCertificates;
 import io.kagami.broker.security.guard.GuardedApis;
 import io.kagami.broker.security.quota.ClientQuotas;
+import io.kagami.broker.security.quota.MutationQuotas;
 import io.kagami.broker.server.coordinators.GroupApis;
 import io.kagami.broker.server.coordinators.GroupProtocols;
 import io.kagami.broker.storage.hang.HungDisks;
@@ -295,7 +296,10 @@ public final class RequestHandlers {
         Handler authorized =
                 security.authorizer().isPresent() ? new GuardedApis(audited, cluster::image, commands::guard) : audited;
         return new Wired(
-                new ClientQuotas(authorized, () -> cluster.image().security(), registry),
+                new ClientQuotas(
+                        new MutationQuotas(authorized, cluster::image, registry, Platform::nanoTime),
+                        () -> cluster.image().security(),
+                        registry),
                 quorum.onControllerListener(authorized),
                 services);
     }

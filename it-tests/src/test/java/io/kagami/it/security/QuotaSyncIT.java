@@ -42,9 +42,8 @@ class QuotaSyncIT {
                     "ALLOW mirror DESCRIBE GROUP *",
                     "ALLOW mirror DESCRIBE CLUSTER kafka-cluster");
             set(source, APP, RATE, 2e6);
-            set(source, APP, "controller_mutation_rate", 5.0);
             set(source, ANY_USER, RATE, 3e6);
-            set(source, new ClientQuotaEntity(Map.of("ip", "127.0.0.2")), "connection_creation_rate", 50.0);
+            set(source, new ClientQuotaEntity(Map.of("ip", "localhost")), "connection_creation_rate", 50.0);
             try (SecuredKagami kagami = new SecuredKagami("quota-sync", source.ca()).scramListener()) {
                 kagami.start();
                 follow(source, kagami);
@@ -62,8 +61,10 @@ class QuotaSyncIT {
         TestAcls.create(source.admin(), "ALLOW mirror DESCRIBE_CONFIGS CLUSTER kafka-cluster");
         mirrors(kagami, "--create", "--mirror-config", config.toString());
         mirrors(kagami, "--start", "--topics", "orders");
-        Eventually.succeeds(SOON, () -> assertThat(quotas(kagami))
-                .isEqualTo(Map.of(APP, Map.of(RATE, 2e6), ANY_USER, Map.of(RATE, 3e6))));
+        Eventually.succeeds(
+                SOON,
+                () -> assertThat(quotas(kagami))
+                        .isEqualTo(Map.of(APP, Map.of(RATE, 2e6), ANY_USER, Map.of(RATE, 3e6))));
 
         set(source, APP, RATE, 1.0);
         set(source, ANY_USER, RATE, null);

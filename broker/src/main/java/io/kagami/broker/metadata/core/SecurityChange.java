@@ -185,17 +185,27 @@ public sealed interface SecurityChange extends ClusterRecord {
         }
 
         @Override
+        public Refusal check(ClusterState state) {
+            return entity.isSupported(state.brokers())
+                    ? null
+                    : Refusal.of(
+                            Errors.UNSUPPORTED_VERSION,
+                            "A quota for an address needs the same release on every node; finish the upgrade first.");
+        }
+
+        @Override
         public SecurityState applyTo(SecurityState security) {
             return security.withQuotas(entity, changes, null);
         }
 
         @Override
         public void write(ByteWriter out) {
-            out.string(entity.user()).string(entity.clientId()).strings(changes);
+            entity.write(out);
+            out.strings(changes);
         }
 
         static QuotasChanged read(ByteReader in) {
-            return new QuotasChanged(new QuotaEntity(in.string(), in.string()), in.strings());
+            return new QuotasChanged(QuotaEntity.read(in), in.strings());
         }
     }
 
@@ -235,7 +245,8 @@ public sealed interface SecurityChange extends ClusterRecord {
         /** A failover or an operator's change can overtake the record. */
         @Override
         public Refusal check(ClusterState state) {
-            if (!state.brokers().supports(PastFeature.QUOTA_SYNC)) {
+            if (!state.brokers().supports(PastFeature.QUOTA_SYNC)
+                    || !quotas.stream().allMatch(change -> change.entity().isSupported(state.brokers()))) {
                 return Refusal.of(
                         Errors.UNSUPPORTED_VERSION,
                         "The quota sync needs the same release on every node; finish the upgrade first.");

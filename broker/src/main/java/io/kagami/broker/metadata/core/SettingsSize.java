@@ -162,7 +162,7 @@ public final class SettingsSize {
     }
 
     private static String nameOf(QuotaEntity entity) {
-        return Objects.toString(entity.user(), "") + Objects.toString(entity.clientId(), "");
+        return String.join("", entity.parts().values());
     }
 
     static long of(String name, Map<String, String> values) {

@@ -16,7 +16,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.apache.kafka.common.quota.ClientQuotaEntity;
 
 /** Gives the mirror engine access to the quotas in the metadata log. */
 public record QuotasPort(SecurityWriter security) implements LocalQuotas {
@@ -40,16 +39,10 @@ public record QuotasPort(SecurityWriter security) implements LocalQuotas {
 
     @Override
     public boolean canEnforce(ClientQuota quota, double value) {
-        return !quota.entity().isEmpty()
-                && entityOf(quota).parts().equals(quota.entity())
-                && QuotaType.fromKey(quota.key())
-                        .filter(type -> type.accepts(value))
-                        .isPresent();
-    }
-
-    private static QuotaEntity entityOf(ClientQuota quota) {
-        return new QuotaEntity(
-                quota.entity().get(ClientQuotaEntity.USER), quota.entity().get(ClientQuotaEntity.CLIENT_ID));
+        return QuotaEntity.of(quota.entity())
+                .flatMap(entity -> QuotaType.fromKey(quota.key()).filter(type -> type.appliesTo(entity)))
+                .filter(type -> type.accepts(value))
+                .isPresent();
     }
 
     @Override
@@ -74,7 +67,8 @@ public record QuotasPort(SecurityWriter security) implements LocalQuotas {
 
     private static List<List<QuotasChanged>> batches(Map<ClientQuota, Double> changes) {
         Map<QuotaEntity, Map<String, String>> byEntity = new TreeMap<>();
-        changes.forEach((quota, value) -> byEntity.computeIfAbsent(entityOf(quota), entity -> new TreeMap<>())
+        changes.forEach((quota, value) -> byEntity.computeIfAbsent(
+                        QuotaEntity.of(quota.entity()).orElseThrow(), entity -> new TreeMap<>())
                 .put(quota.key(), value == null ? null : ClientQuota.text(value)));
         List<List<QuotasChanged>> batches = new ArrayList<>();
         int room = 0;

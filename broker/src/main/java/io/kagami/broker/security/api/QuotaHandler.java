@@ -25,6 +25,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.message.AlterClientQuotasRequestData;
 import org.apache.kafka.common.message.AlterClientQuotasRequestData.EntityData;
 import org.apache.kafka.common.message.AlterClientQuotasRequestData.EntryData;
@@ -41,9 +43,6 @@ import org.apache.kafka.common.requests.DescribeClientQuotasRequest;
 
 /** DescribeClientQuotas and AlterClientQuotas. A quota that Kagami would not enforce is refused. */
 final class QuotaHandler {
-    private static final String USER = ClientQuotaEntity.USER;
-    private static final String CLIENT_ID = ClientQuotaEntity.CLIENT_ID;
-
     private final SecurityWriter security;
 
     QuotaHandler(SecurityWriter security) {
@@ -137,25 +136,32 @@ final class QuotaHandler {
                 return invalid("Give each entity type once, with a name that is not empty or as the default.");
             }
         }
-        if (parts.isEmpty() || !Set.of(USER, CLIENT_ID).containsAll(parts.keySet())) {
+        QuotaEntity entity = QuotaEntity.of(parts).orElse(null);
+        if (entity == null) {
             return invalid(
-                    "Quotas apply to a user, a client-id or both. To limit an address, set max.connections.per.ip.");
+                    parts.keySet().equals(Set.of(ClientQuotaEntity.IP))
+                            ? Printable.of(parts.get(ClientQuotaEntity.IP))
+                                    + " is not a valid IP address. Give an address, not a host name."
+                            : "Quotas apply to a user, a client-id, both of them, or an ip alone.");
         }
         Map<String, String> changes = new HashMap<>();
         for (OpData op : entry.ops()) {
-            Optional<QuotaType> type = QuotaType.fromKey(op.key());
+            Optional<QuotaType> type = QuotaType.fromKey(op.key()).filter(known -> known.appliesTo(entity));
             if (type.isEmpty() || changes.containsKey(op.key())) {
-                return invalid(
-                        "Quota " + Printable.of(op.key())
-                                + " is repeated or not supported; use producer_byte_rate, consumer_byte_rate or request_percentage.");
+                return invalid("Quota " + Printable.of(op.key()) + " is repeated or does not apply to this entity; use "
+                        + Stream.of(QuotaType.values())
+                                .filter(known -> known.appliesTo(entity))
+                                .map(QuotaType::key)
+                                .collect(Collectors.joining(", "))
+                        + ".");
             }
             if (!op.remove() && !type.get().accepts(op.value())) {
                 return invalid("Quota " + op.key() + " cannot be " + op.value()
-                        + "; it must be positive, and a byte rate must be a whole number.");
+                        + "; it must be positive, and a rate of bytes or connections must be a whole number.");
             }
             changes.put(op.key(), op.remove() ? null : ClientQuota.text(op.value()));
         }
-        QuotasChanged change = new QuotasChanged(new QuotaEntity(parts.get(USER), parts.get(CLIENT_ID)), changes);
+        QuotasChanged change = new QuotasChanged(entity, changes);
         return SecurityApis.outcome(
                 validateOnly ? completedFuture(null) : security.alterQuotas(AuditLog.Actor.of(session), change));
     }

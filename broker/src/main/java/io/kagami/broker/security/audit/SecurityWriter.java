@@ -73,14 +73,15 @@ public final class SecurityWriter {
             List<Map<String, String>> set = new ArrayList<>();
             List<Map<String, String>> deleted = new ArrayList<>();
             for (UsersImported.User user : part.users()) {
-                user.changes().forEach((mechanism, credential) -> (credential == null ? deleted : set)
-                        .add(Map.of(
-                                "user",
-                                user.name(),
-                                "mechanism",
-                                mechanism,
-                                "source",
-                                part.source().name())));
+                user.changes()
+                        .forEach((mechanism, credential) -> (credential == null ? deleted : set)
+                                .add(Map.of(
+                                        "user",
+                                        user.name(),
+                                        "mechanism",
+                                        mechanism,
+                                        "source",
+                                        part.source().name())));
             }
             return audit.recordAll("credential.set", actor, set)
                     .runAfterBoth(audit.recordAll("credential.deleted", actor, deleted), () -> {});
@@ -117,6 +118,7 @@ public final class SecurityWriter {
         Map<String, Object> details = new HashMap<>();
         details.put("user", change.entity().user());
         details.put("clientId", change.entity().clientId());
+        details.put("ip", change.entity().ip());
         details.put("quotas", change.changes());
         return details;
     }

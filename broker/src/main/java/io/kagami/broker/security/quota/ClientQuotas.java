@@ -10,6 +10,7 @@ import io.kagami.protocol.platform.Platform;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
@@ -37,14 +38,16 @@ public final class ClientQuotas implements Handler {
         this.next = next;
         this.state = state;
         this.buckets = new QuotaBuckets(nanos);
-        for (QuotaType type : QuotaType.values()) {
-            throttleSeconds.put(
-                    type,
-                    Counter.builder("kagami.client.throttle")
-                            .baseUnit("seconds")
-                            .tag("quota", type.key())
-                            .register(registry));
+        for (QuotaType type : List.of(QuotaType.PRODUCE, QuotaType.FETCH, QuotaType.REQUEST)) {
+            throttleSeconds.put(type, throttleSeconds(type, registry));
         }
+    }
+
+    static Counter throttleSeconds(QuotaType type, MeterRegistry registry) {
+        return Counter.builder("kagami.client.throttle")
+                .baseUnit("seconds")
+                .tag("quota", type.key())
+                .register(registry);
     }
 
     @Override

@@ -23,7 +23,6 @@ final class QuotaBuckets {
     static final int NAME_CHARS_MAX = 64;
 
     private static final int OVERFLOW_BUCKETS = 1024;
-    private static final int BURST_SECONDS = 1;
     private static final long SWEEP_INTERVAL_NANOS = 1_000_000_000;
 
     /** The throttle times before and after a charge. */
@@ -43,7 +42,9 @@ final class QuotaBuckets {
     static Limit compact(Limit limit) {
         QuotaEntity entity = limit.sharedBy();
         return new Limit(
-                limit.type(), new QuotaEntity(compact(entity.user()), compact(entity.clientId())), limit.perSecond());
+                limit.type(),
+                new QuotaEntity(compact(entity.user()), compact(entity.clientId()), entity.ip()),
+                limit.perSecond());
     }
 
     private static String compact(String name) {
@@ -85,7 +86,7 @@ final class QuotaBuckets {
 
     private TokenBucket overflowOf(Limit limit, long nowNanos) {
         TokenBucket shared = overflow[overflowIndex(limit)];
-        return shared == null ? TokenBucket.full(BURST_SECONDS, nowNanos) : shared;
+        return shared == null ? TokenBucket.full(limit.type().burstSeconds(), nowNanos) : shared;
     }
 
     /** The client ID is left out, so that a user who invents client IDs fills only one overflow bucket for each quota. */

@@ -187,6 +187,23 @@ class MetadataVersionTest {
     }
 
     @Test
+    void theQuotaOfAnAddressIsStoredOnlyAfterTheUpgrade() {
+        QuotaEntity address = new QuotaEntity(null, null, "192.0.2.1");
+        var own = new SecurityChange.QuotasChanged(address, Map.of("connection_creation_rate", "5"));
+        var synced = new SecurityChange.QuotasSynced("s", List.of(own));
+        assertThat(register(1, Registration.VERSION - 1)).isEmpty();
+        assertThat(cluster.apply(MIRROR)).isEmpty();
+        assertThat(cluster.apply(new MirrorRecord.SourcePinned("m", "s"))).isEmpty();
+        assertThat(cluster.apply(own)).map(Refusal::errorCode).contains(Errors.UNSUPPORTED_VERSION.code());
+        assertThat(cluster.apply(synced)).map(Refusal::errorCode).contains(Errors.UNSUPPORTED_VERSION.code());
+
+        assertThat(register(1, Registration.VERSION)).isEmpty();
+        assertThat(cluster.apply(synced)).isEmpty();
+        ClusterState restored = ClusterSnapshot.decode(ClusterSnapshot.encode(cluster.state()));
+        assertThat(restored.security().quotas()).isEqualTo(Map.of(address, own.changes()));
+    }
+
+    @Test
     void aPairingIsStoredOnlyAfterTheUpgrade() {
         MirrorRecord mark = new MirrorRecord.PairingSet("m", true);
         assertThat(register(1, Registration.VERSION - 1)).isEmpty();

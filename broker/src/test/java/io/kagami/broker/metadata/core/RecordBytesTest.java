@@ -208,6 +208,7 @@ class RecordBytesTest {
                 "seed"));
         add(".user", new SecurityChange.QuotasChanged(new QuotaEntity("u", null), CONFIGS));
         add(".client", new SecurityChange.QuotasChanged(new QuotaEntity(null, "c"), REMOVAL));
+        add(".ip", new SecurityChange.QuotasChanged(new QuotaEntity(null, null, "::1"), REMOVAL));
         add(new SecurityChange.QuotasSynced(
                 "s", List.of(new SecurityChange.QuotasChanged(new QuotaEntity("u", null), CONFIGS))));
     }

@@ -18,6 +18,8 @@ import org.junit.jupiter.api.Test;
 class QuotaSyncTest {
     private static final String PRODUCE = "producer_byte_rate";
     private static final String CONSUME = "consumer_byte_rate";
+    private static final String CONNECT = "connection_creation_rate";
+    private static final QuotaEntity ADDRESS = new QuotaEntity(null, null, "192.0.2.1");
     private static final QuotaEntity APP = new QuotaEntity("app", null);
     private static final QuotaEntity ANY_CLIENT = new QuotaEntity(null, QuotaEntity.DEFAULT);
     private static final long ROUND_MS = 15_000;
@@ -81,10 +83,15 @@ class QuotaSyncTest {
             set(ANY_CLIENT, PRODUCE, 7e6);
             set(ANY_CLIENT, CONSUME, 8e6);
             set(ANY_CLIENT, "controller_mutation_rate", 5);
+            set(ADDRESS, CONNECT, 50);
+            set(new QuotaEntity(null, null, "host.example.com"), CONNECT, 50);
             set(new QuotaEntity(null, "kagami-mirror-m"), CONSUME, 8e6);
             assertThat(afterRound())
-                    .containsOnlyKeys(APP, ANY_CLIENT)
-                    .containsEntry(ANY_CLIENT, Map.of(PRODUCE, "7000000", CONSUME, "8000000"));
+                    .containsOnlyKeys(APP, ANY_CLIENT, ADDRESS)
+                    .containsEntry(ADDRESS, Map.of(CONNECT, "50"))
+                    .containsEntry(
+                            ANY_CLIENT,
+                            Map.of(PRODUCE, "7000000", CONSUME, "8000000", "controller_mutation_rate", "5"));
 
             world.applications.admin.setDefaultQuota(PRODUCE, 9e6);
             world.run(ROUND_MS);

@@ -91,7 +91,8 @@ record QuotaPlan(Map<ClientQuota, Double> changes, List<Notice> differences) {
 
     /** Operators also stop writers before a move begins, when only the value shows the intent. */
     private static boolean isFence(ClientQuota quota, double wanted, Double actual) {
-        return wanted < (quota.key().equals("request_percentage") ? REQUEST_PERCENTAGE_MIN : BYTE_RATE_MIN)
+        return (quota.key().equals("request_percentage") && wanted < REQUEST_PERCENTAGE_MIN)
+                || (quota.key().endsWith("_byte_rate") && wanted < BYTE_RATE_MIN)
                 || (actual != null && wanted * FENCE_FACTOR <= actual);
     }
 
