@@ -18,7 +18,6 @@ import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.metadata.core.Refusal;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.mirror.api.MirrorAlteration;
-import io.kagami.broker.network.Access;
 import io.kagami.broker.network.Session;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.config.MirrorConfig;
@@ -113,7 +112,7 @@ final class AlterConfigsHandler {
                         true,
                         ConfigEdits.malformed(resource.configs()),
                         (keys, now, changes) -> ConfigEdits.collect(resource.configs(), keys, changes))));
-        return alterAll(asked, body.validateOnly(), session.access(), refusals -> {
+        return alterAll(asked, body.validateOnly(), session, refusals -> {
             IncrementalAlterConfigsResponseData answer = new IncrementalAlterConfigsResponseData();
             for (int i = 0; i < asked.size(); i++) {
                 Refusal refusal = refusals.get(i);
@@ -138,7 +137,7 @@ final class AlterConfigsHandler {
                         false,
                         malformed(resource.configs()),
                         (keys, now, changes) -> replacement(resource.configs(), now, changes))));
-        return alterAll(asked, body.validateOnly(), session.access(), refusals -> {
+        return alterAll(asked, body.validateOnly(), session, refusals -> {
             AlterConfigsResponseData answer = new AlterConfigsResponseData();
             for (int i = 0; i < asked.size(); i++) {
                 Refusal refusal = refusals.get(i);
@@ -155,7 +154,7 @@ final class AlterConfigsHandler {
 
     /** @param answer gets one entry for each resource, null where it was altered */
     private CompletionStage<ApiMessage> alterAll(
-            List<Asked> asked, boolean validateOnly, Access access, Function<List<Refusal>, ApiMessage> answer) {
+            List<Asked> asked, boolean validateOnly, Session session, Function<List<Refusal>, ApiMessage> answer) {
         Map<Resource, Integer> times = new HashMap<>();
         asked.forEach(one -> times.merge(one.resource(), 1, Integer::sum));
         List<CompletableFuture<Refusal>> results = new ArrayList<>();
@@ -164,7 +163,7 @@ final class AlterConfigsHandler {
                     times.get(one.resource()) > 1
                             ? CompletableFuture.completedFuture(
                                     refusal(Errors.INVALID_REQUEST, "Each resource must appear at most once."))
-                            : alter(one, validateOnly, access));
+                            : alter(one, validateOnly, session));
         }
         return Tasks.all(results).thenApply(answer);
     }
@@ -174,12 +173,12 @@ final class AlterConfigsHandler {
     }
 
     /** Completes with null when it was altered; a message beside error 0 is a note, which our own shell reads and others pass over. */
-    private CompletableFuture<Refusal> alter(Asked asked, boolean validateOnly, Access access) {
+    private CompletableFuture<Refusal> alter(Asked asked, boolean validateOnly, Session session) {
         if (asked.malformed().isPresent()) {
             return CompletableFuture.completedFuture(asked.malformed().get());
         }
         if (asked.type() == MirrorResource.TYPE) {
-            return mirrors.alter(asked.name(), asked.changes(), validateOnly, access);
+            return mirrors.alter(asked.name(), asked.changes(), validateOnly, session.access());
         }
         if (asked.type() == ConfigResource.Type.CLIENT_METRICS.id()) {
             return subscriptions.alter(asked.name(), asked.changes(), validateOnly);
@@ -191,7 +190,7 @@ final class AlterConfigsHandler {
             return groups.alter(asked.name(), asked.changes(), validateOnly);
         }
         return asked.type() == ConfigResource.Type.BROKER.id()
-                ? brokers.alter(asked.name(), asked.changes(), validateOnly)
+                ? brokers.alter(asked.name(), asked.changes(), validateOnly, session.isOnControllerListener())
                 : alterTopic(asked, validateOnly);
     }
 

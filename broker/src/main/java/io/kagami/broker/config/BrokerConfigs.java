@@ -7,6 +7,7 @@ import io.kagami.broker.metadata.MetadataErrors;
 import io.kagami.broker.metadata.core.ConfigRecord.BrokerConfigChanged;
 import io.kagami.broker.metadata.core.Refusal;
 import io.kagami.broker.metadata.core.ReplicationPolicy;
+import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.FrozenMark;
 import java.util.HashMap;
 import java.util.List;
@@ -213,10 +214,14 @@ public final class BrokerConfigs {
                 .setSynonyms(values);
     }
 
-    /** Completes with null when it was made. */
-    public CompletableFuture<Refusal> alter(String name, Changes wanted, boolean validateOnly) {
+    /**
+     * Completes with null when it was made.
+     *
+     * @param asController whether the name may be another node's, even one that is down. As for a cluster-wide change, this node's file then stands for that node's.
+     */
+    public CompletableFuture<Refusal> alter(String name, Changes wanted, boolean validateOnly, boolean asController) {
         Map<String, String> changes = new HashMap<>();
-        Refusal refusal = unknown(name, "Node", ",");
+        Refusal refusal = asController ? unregistered(name) : unknown(name, "Node", ",");
         if (refusal == null) {
             Map<String, String> now =
                     new HashMap<>(cluster.image().brokerConfigs().getOrDefault(name, Map.of()));
@@ -234,6 +239,22 @@ public final class BrokerConfigs {
         return cluster.propose(new BrokerConfigChanged(name, changes))
                 .handle((image, failure) -> failure == null ? null : MetadataErrors.refusalIn(failure))
                 .toCompletableFuture();
+    }
+
+    /** Null when the name is a node's, or that of all. */
+    private Refusal unregistered(String name) {
+        boolean known = name.isEmpty()
+                || name.equals(Integer.toString(cluster.nodeId()))
+                || (name.matches("0|[1-9]\\d{0,8}")
+                        && cluster.image()
+                                .brokers()
+                                .node(Integer.parseInt(name))
+                                .isPresent());
+        return known
+                ? null
+                : Refusal.of(
+                        Errors.BROKER_ID_NOT_REGISTERED,
+                        "This cluster has no node " + Printable.of(name) + ". Check the ID.");
     }
 
     /** Every node computes elections from the same metadata, so their settings cannot differ between brokers. */

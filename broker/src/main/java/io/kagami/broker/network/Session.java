@@ -16,6 +16,7 @@ public final class Session {
 
     private final InetSocketAddress peer;
     private final String listener;
+    private volatile boolean onControllerListener;
     private final Executor executor;
     private volatile boolean closed;
     private Runnable onClose;
@@ -116,6 +117,15 @@ public final class Session {
 
     void onRecognized(Runnable action) {
         onRecognized = action;
+    }
+
+    /** Whether the client addresses this node as a controller, as with {@code --bootstrap-controller}. */
+    public boolean isOnControllerListener() {
+        return onControllerListener;
+    }
+
+    public void markAsOnControllerListener() {
+        onControllerListener = true;
     }
 
     /** What the client may do according to the current ACLs. */

@@ -63,8 +63,27 @@ class BrokerConfigsTest {
             changes.put(key, value);
             return Optional.empty();
         };
-        Refusal refusal = configs(nodes).alter(broker, change, true).join();
+        Refusal refusal = configs(nodes).alter(broker, change, true, false).join();
         assertThat(refusal != null).as("%s", refusal).isEqualTo(refused);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "true, 2, 5000, NONE",
+        "true, 2, soon, INVALID_REQUEST",
+        "true, 3, 5000, BROKER_ID_NOT_REGISTERED",
+        "true, 02, 5000, BROKER_ID_NOT_REGISTERED",
+        "false, 2, 5000, INVALID_REQUEST"
+    })
+    void onlyAControllerChangesTheConfigsOfAnotherNode(
+            boolean asController, String broker, String value, Errors error) {
+        ConfigEdits.Changes change = (keys, now, changes) -> {
+            changes.put("log.retention.ms", value);
+            return Optional.empty();
+        };
+        Refusal refusal = configs(2).alter(broker, change, true, asController).join();
+        assertThat(refusal == null ? Errors.NONE : Errors.forCode(refusal.errorCode()))
+                .isEqualTo(error);
     }
 
     @ParameterizedTest
@@ -74,7 +93,8 @@ class BrokerConfigsTest {
             changes.put(FrozenMark.KEY, "1");
             return Optional.empty();
         };
-        assertThat(configs(1).alter(broker, change, true).join().errorCode()).isEqualTo(Errors.INVALID_REQUEST.code());
+        assertThat(configs(1).alter(broker, change, true, false).join().errorCode())
+                .isEqualTo(Errors.INVALID_REQUEST.code());
     }
 
     @Test
@@ -88,7 +108,7 @@ class BrokerConfigsTest {
             assertThat(now).isEmpty();
             return Optional.empty();
         };
-        assertThat(frozen.alter("", replacement, true).join()).isNull();
+        assertThat(frozen.alter("", replacement, true, false).join()).isNull();
     }
 
     @ParameterizedTest

@@ -96,6 +96,7 @@ final class ControllerApis {
         if (handler == null) {
             throw new CloseConnection("this node has not loaded its metadata yet");
         }
+        session.markAsOnControllerListener();
         return handler.apply(request, session);
     }
 
