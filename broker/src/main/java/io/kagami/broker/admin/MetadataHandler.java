@@ -4,6 +4,7 @@ import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.Placement;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.OwnTopics;
+import io.kagami.broker.metadata.core.PartitionImage;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.network.Access;
 import io.kagami.broker.network.Session;
@@ -386,9 +387,18 @@ final class MetadataHandler {
                             .setReplicaNodes(replicas.all())
                             .setIsrNodes(replicas.isr())
                             .setEligibleLeaderReplicas(topic.partition(p).elr())
-                            .setLastKnownElr(topic.partition(p).lastKnownElr()));
+                            .setLastKnownElr(lastKnown(topic.partition(p))));
         }
         return answer;
+    }
+
+    /** As in Kafka, a partition without a leader names its last one, which was the last to leave the ISR. */
+    private static List<Integer> lastKnown(PartitionImage partition) {
+        return partition.isr().isEmpty()
+                        && partition.lastKnownElr().isEmpty()
+                        && !partition.elr().isEmpty()
+                ? List.of(partition.elr().getLast())
+                : partition.lastKnownElr();
     }
 
     private static boolean legal(String name) {

@@ -95,7 +95,7 @@ public enum BrokerKey {
             "",
             any(ConfigDef.Type.STRING),
             Update.READ_ONLY,
-            "With org.apache.kafka.common.replica.RackAwareReplicaSelector, a consumer fetches from an in-sync replica whose broker.rack equals its client.rack. Empty means the leader."),
+            "With org.apache.kafka.common.replica.RackAwareReplicaSelector, a consumer fetches from an in-sync replica whose broker.rack equals its client.rack. If it is empty, the leader sends no consumer to a follower."),
     HEARTBEAT_INTERVAL(
             "broker.heartbeat.interval.ms",
             "1000",
@@ -652,6 +652,8 @@ public enum BrokerKey {
     STREAMS_INITIAL_DELAY(GroupKey.STREAMS_INITIAL_DELAY, Bound.DEFAULT, ints(0), Update.READ_ONLY),
     STREAMS_STANDBYS(GroupKey.STREAMS_STANDBYS, Bound.DEFAULT, ints(0), Update.READ_ONLY),
     STREAMS_MAX_STANDBYS(GroupKey.STREAMS_STANDBYS, Bound.MAX, ints(0), Update.READ_ONLY),
+    STREAMS_TASK_OFFSETS(GroupKey.STREAMS_TASK_OFFSET_INTERVAL, Bound.DEFAULT, ints(1), Update.READ_ONLY),
+    STREAMS_MIN_TASK_OFFSETS(GroupKey.STREAMS_TASK_OFFSET_INTERVAL, Bound.MIN, ints(1), Update.READ_ONLY),
     STREAMS_RACK_TAGS(
             "group.streams.rack.aware.assignment.tags",
             "",

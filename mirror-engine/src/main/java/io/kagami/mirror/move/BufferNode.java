@@ -105,6 +105,7 @@ final class BufferNode implements AutoCloseable {
             }
         }
         configs.put("group.streams.max.standby.replicas", UNBOUNDED);
+        configs.put("group.streams.min.task.offset.interval.ms", "1");
         configs.put("group.share.max.delivery.count.limit", "25");
         configs.put("group.share.max.partition.max.record.locks", "10000");
         configs.put("group.share.min.record.lock.duration.ms", "1000");

@@ -80,6 +80,16 @@ public enum GroupKey {
             "Time for which an empty streams group waits for further members before it assigns tasks."),
     STREAMS_STANDBYS(
             "streams.num.standby.replicas", new Span(0, 0, 2), "Number of standby tasks for each task with state."),
+    STREAMS_TASK_OFFSET_INTERVAL(
+            "streams.task.offset.interval.ms",
+            new Span(60_000, 15_000, Integer.MAX_VALUE),
+            "Interval at which members report the offsets of their tasks."),
+    STREAMS_RECOVERY_LAG(
+            "streams.acceptable.recovery.lag",
+            ConfigDef.Type.LONG,
+            "10000",
+            ConfigDef.Range.atLeast(0),
+            "Lag up to which members count a task as caught up. The assignor does not use it."),
     STREAMS_RACK_TAGS(
             "streams.rack.aware.assignment.tags",
             ConfigDef.Type.LIST,

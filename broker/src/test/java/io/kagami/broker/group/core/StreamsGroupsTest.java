@@ -132,6 +132,15 @@ class StreamsGroupsTest {
     }
 
     @Test
+    void membersAreToldTheGroupsIntervalAndLagForTaskOffsets() {
+        driver.createTopic("log", 2);
+        StreamsRequests.configure(driver, GroupKey.STREAMS_TASK_OFFSET_INTERVAL, 20_000);
+        assertThat(ok(join("a", STATEFUL)).taskOffsetIntervalMs()).isEqualTo(20_000);
+        StreamsRequests.configure(driver, GroupKey.STREAMS_RECOVERY_LAG, 7);
+        assertThat(ok(join("b", STATEFUL)).acceptableRecoveryLag()).isEqualTo(7);
+    }
+
+    @Test
     void aTaskChangesItsRoleOnAMemberWithoutLeavingIt() {
         driver.createTopic("log", 2);
         StreamsRequests.configure(driver, GroupKey.STREAMS_STANDBYS, 1);

@@ -41,10 +41,6 @@ import org.apache.kafka.common.requests.StreamsGroupHeartbeatResponse.Status;
 
 /** The streams groups (KIP-1071) of one shard, and the responses to their members' heartbeats. */
 public final class StreamsGroups extends ReconciledGroups<StreamsGroup, StreamsDraft, StreamsMember, TaskKey> {
-    // Kafka's defaults. Its configs for them are internal, because they serve warm-up tasks.
-    private static final int TASK_OFFSET_INTERVAL_MS = 60_000;
-    private static final long ACCEPTABLE_RECOVERY_LAG = 10_000;
-
     /** Older clients fail on the status MISSING_CLIENT_TAGS. */
     private static final short CLIENT_TAGS_STATUS_FROM = 1;
 
@@ -332,8 +328,8 @@ public final class StreamsGroups extends ReconciledGroups<StreamsGroup, StreamsD
                 .setMemberEpoch(holding.epoch())
                 .setHeartbeatIntervalMs(
                         rules.heartbeatMs(group, steps.setting(group.groupId(), GroupKey.STREAMS_HEARTBEAT)))
-                .setTaskOffsetIntervalMs(TASK_OFFSET_INTERVAL_MS)
-                .setAcceptableRecoveryLag(ACCEPTABLE_RECOVERY_LAG)
+                .setTaskOffsetIntervalMs(steps.setting(group.groupId(), GroupKey.STREAMS_TASK_OFFSET_INTERVAL))
+                .setAcceptableRecoveryLag(steps.recoveryLag(group.groupId()))
                 .setEndpointInformationEpoch(group.endpointsEpoch());
         Map<TaskKey, Set<Integer>> assigned = Reconciler.partitions(holding.assigned());
         // A member that reports other tasks may have lost the response with its assignment.

@@ -38,6 +38,11 @@ final class StreamsRules {
         return rules.limits().settings().number(key, rules.ownSettings(groupId));
     }
 
+    long recoveryLag(String groupId) {
+        return Long.parseLong(
+                rules.limits().settings().value(GroupKey.STREAMS_RECOVERY_LAG, rules.ownSettings(groupId)));
+    }
+
     TopologyLayout layout(StreamsGroup group) {
         return derived(group).layout();
     }
@@ -174,11 +179,13 @@ final class StreamsRules {
             Map<TaskKey, Set<Integer>> target, Holding<TaskKey> now) {
         Map<TaskKey, Set<Integer>> goal = new TreeMap<>();
         target.forEach((key, partitions) -> goal.put(key, new TreeSet<>(partitions)));
-        now.assigned().forEach((key, held) -> held.keySet().stream()
-                .filter(partition -> key.role() == Role.STANDBY
-                        && target.getOrDefault(key.as(Role.ACTIVE), Set.of()).contains(partition))
-                .forEach(partition ->
-                        goal.computeIfAbsent(key, any -> new TreeSet<>()).add(partition)));
+        now.assigned()
+                .forEach((key, held) -> held.keySet().stream()
+                        .filter(partition -> key.role() == Role.STANDBY
+                                && target.getOrDefault(key.as(Role.ACTIVE), Set.of())
+                                        .contains(partition))
+                        .forEach(partition -> goal.computeIfAbsent(key, any -> new TreeSet<>())
+                                .add(partition)));
         return goal;
     }
 
