@@ -48,7 +48,7 @@ final class CopyBackCheck {
             // The node would first wait a minute for the target to catch up.
             boolean longer = question.ends().entrySet().stream()
                     .anyMatch(end -> end.getValue() > onTarget.getOrDefault(end.getKey(), Long.MAX_VALUE));
-            Optional<Map<TopicPartition, Long>> confirmed = common.limit(question.ends());
+            Optional<Map<TopicPartition, Long>> confirmed = longer ? Optional.empty() : common.limit(question.ends());
             if (longer
                     || confirmed.filter(ends -> !ends.equals(question.ends())).isPresent()) {
                 failures.add(Code.SOURCE_CHANGED.of(

@@ -83,7 +83,11 @@ final class Status {
             onTarget.readGroups();
             Status back = new Status(reversed, onTarget);
             problems.addAll(reversed.worded(back.leftovers()));
-            lags.putAll(back.lags(problems));
+            Map<String, Long> backLags = back.lags(problems);
+            // Only a running copy back can tell its own records from those of a forgotten producer.
+            if (move.process().isFollowed()) {
+                lags.putAll(backLags);
+            }
         }
         List<MoveStatus.Group> groups = groups(applications, problems);
         List<MoveStatus.Topic> topics = stored.knownTopics().stream()

@@ -97,16 +97,18 @@ final class Controller {
 
     /** Only brokers need the replication factors in their files, so one of them decides in place of a separate controller. */
     private void growInternalTopics(Quorum quorum, ClusterImage image, long nowMs) {
+        if (nowMs - grownMs < GROW_EVERY_MS) {
+            return;
+        }
+        grownMs = nowMs;
         Brokers brokers = image.brokers();
         int decider = quorum.leaderId() < 0 || brokers.isBroker(quorum.leaderId())
                 ? quorum.leaderId()
                 : brokers.active().stream().mapToInt(BrokerImage::id).min().orElse(-1);
         if (decider != cluster.nodeId()
-                || nowMs - grownMs < GROW_EVERY_MS
                 || !brokers.tooOldFor(Registration.VERSION).isEmpty()) {
             return;
         }
-        grownMs = nowMs;
         Balancing.growReplicas(image, Topic.GROUP_METADATA_TOPIC_NAME, config.offsetsReplicationFactor())
                 .ifPresent(this::propose);
         Balancing.growReplicas(image, Topic.TRANSACTION_STATE_TOPIC_NAME, config.transactionsReplicationFactor())
