@@ -99,9 +99,9 @@ class RoundTripIT {
                 Applications.createTopics(kafka.plaintext(), 3);
                 migrate(home);
 
-                assertDenied(home, "WRITE", "ALTER_CONFIGS", "ALTER");
+                assertDenied(home, "WRITE", "ALTER_CONFIGS");
                 allow(kafka, "TOPIC", TOPICS, "WRITE", "ALTER_CONFIGS");
-                assertDenied(home, "ALTER");
+                assertDenied(home);
                 allow(kafka, "CLUSTER", List.of("kafka-cluster"), "ALTER");
 
                 returnToSource(home, home::push);
@@ -122,16 +122,18 @@ class RoundTripIT {
         kafka.awaitMetadata();
     }
 
+    /** The markers are forbidden too, because they need a right on the cluster. */
     private static void assertDenied(Pushes home, String... operations) {
         assertThat(home.attempt(PrivateApi.PUSH_MIRROR_TOPICS, "dry-run"))
                 .hasSameSizeAs(TOPICS)
                 .allSatisfy(result -> {
                     assertThat(result.errorCode()).isNotZero();
+                    assertThat(result.causes()).anyMatch(cause -> cause.is(StatusCode.PUSH_NEEDS_MARKERS));
                     assertThat(result.causes().stream()
                                     .filter(cause -> cause.is(StatusCode.PUSH_DENIED))
                                     .flatMap(cause -> Stream.of(
                                             cause.values().get("operations").split("\\W+"))))
-                            .contains(operations);
+                            .containsExactlyInAnyOrder(operations);
                 });
     }
 
