@@ -14,8 +14,7 @@
     <!-- the test JVMs mostly wait for other processes -->
     <test.forks>2</test.forks>
     <!-- LayeringTest holds all classes, and a growing heap costs it several full collections -->
-    <module.jvm>-Xms1g ${priority.jvm}</module.jvm>
-    <priority.jvm></priority.jvm>
+    <module.jvm>-Xms1g</module.jvm>
   </properties>
 
   <dependencies>
@@ -112,17 +111,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <!-- The simulation runs beside these tests in one thread, and ends last unless it gets a whole core. Child processes inherit the nice value. -->
-      <id>beside-the-simulation</id>
-      <activation><property><name>!test</name></property></activation>
-      <properties><priority.jvm>-XX:ThreadPriorityPolicy=1 -XX:JavaPriority5_To_OSPriority=5 -XX:-PrintWarnings</priority.jvm></properties>
-    </profile>
-    <profile>
-      <id>full</id>
-      <properties><priority.jvm></priority.jvm></properties>
-    </profile>
-  </profiles>
 </project>

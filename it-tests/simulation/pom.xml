@@ -14,6 +14,9 @@
     <!-- These JVMs live long enough for the optimizing compiler, if it takes only hot methods and inlines little. -->
     <test.jvm>-XX:Tier4InvocationThreshold=50000 -XX:Tier4MinInvocationThreshold=6000 -XX:Tier4CompileThreshold=150000
       -XX:MaxInlineLevel=6 -XX:FreqInlineSize=100 -XX:InlineSmallCode=1000</test.jvm>
+    <forkCount>2</forkCount>
+    <!-- the slow packages run first, so that short classes keep both cores busy until the end -->
+    <surefire.runOrder>reversealphabetical</surefire.runOrder>
   </properties>
 
   <dependencies>
@@ -70,16 +73,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <!-- In the quick tier, a second JVM would cost more to warm up than it saves, because the integration tests use the other core. -->
-      <id>full</id>
-      <properties>
-        <forkCount>2</forkCount>
-        <!-- the swarms and mutants run first, so that short classes keep both cores busy until the end -->
-        <surefire.runOrder>reversealphabetical</surefire.runOrder>
-      </properties>
-    </profile>
-  </profiles>
 </project>
