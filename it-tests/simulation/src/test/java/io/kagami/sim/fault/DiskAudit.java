@@ -128,7 +128,6 @@ public final class DiskAudit {
             expect(replica.isPresent(), () -> partition + " is offline on " + node);
             views.put(node, replica.orElseThrow().view());
         }
-        boolean compacted = topic.configs().getOrDefault("cleanup.policy", "").contains("compact");
         long start =
                 views.values().stream().mapToLong(LogView::startOffset).max().orElseThrow();
         Node first = views.keySet().iterator().next();
@@ -136,21 +135,23 @@ public final class DiskAudit {
         ToLongFunction<LogView> stableOf =
                 OwnTopics.isKept(topic.name()) ? LogView::endOffset : LogView::lastStableOffset;
         long stable = stableOf.applyAsLong(views.get(first));
-        List<RecordBatch> reference = read(first, partition, start, views.get(first));
+        Map<Node, List<RecordBatch>> stored = new LinkedHashMap<>();
+        views.forEach((node, view) -> stored.put(node, read(node, partition, start, view)));
+        // Each replica fills a kept range from its own copy of the origin, which it has compacted at its own times.
+        boolean compacted = OwnTopics.isKept(topic.name())
+                ? stored.values().stream().anyMatch(DiskAudit::showsCompaction)
+                : topic.configs().getOrDefault("cleanup.policy", "").contains("compact");
+        List<RecordBatch> reference = stored.get(first);
         List<?> expected = shown(ReadCommitted.visible(reference), start, stable, compacted);
         views.forEach((node, view) -> {
             String what = partition + " on " + node + " and on " + first;
-            List<RecordBatch> batches = read(node, partition, start, view);
+            List<RecordBatch> batches = stored.get(node);
             expectEqual(
                     what,
                     List.of("end " + view.endOffset(), "stable " + Math.max(start, stableOf.applyAsLong(view))),
                     List.of("end " + views.get(first).endOffset(), "stable " + Math.max(start, stable)));
             expectEqual(what, shown(ReadCommitted.visible(batches), start, stable, compacted), expected);
-            // Each replica fills a kept range from its own copy of the origin, which it has compacted at its own times.
-            boolean cleaned = OwnTopics.isKept(topic.name())
-                    && Stream.concat(batches.stream(), reference.stream())
-                            .anyMatch(batch -> batch.deleteHorizonMs().isPresent());
-            if (!compacted && !cleaned) {
+            if (!compacted) {
                 expectEqual(what, batches, reference);
             }
         });
@@ -162,6 +163,14 @@ public final class DiskAudit {
                 : Math.min(stable, reference.get(reference.size() - 1).nextOffset());
         List<Record> consumed = new Records(client).consume(partition, start, end);
         expectEqual(partition + " as consumed and on " + first, shown(consumed, start, stable, compacted), expected);
+    }
+
+    /** Whether the batches have a delete horizon, or lack an offset between their first and their last. */
+    private static boolean showsCompaction(List<RecordBatch> batches) {
+        return batches.stream().anyMatch(batch -> batch.deleteHorizonMs().isPresent())
+                || (!batches.isEmpty()
+                        && batches.stream().mapToLong(batch -> Utils.toList(batch.iterator()).size()).sum()
+                                < batches.getLast().nextOffset() - batches.getFirst().baseOffset());
     }
 
     private static void expectEqual(String what, List<?> one, List<?> other) {

@@ -1,5 +1,7 @@
 package io.kagami.sim.lifecycle;
 
+import io.kagami.log.core.Placeholders;
+import java.nio.ByteBuffer;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.protocol.ledger.LedgerEntry;
@@ -248,11 +250,22 @@ final class LastCopyAudit {
         long next = reader.records.offset(partition, Records.EARLIEST, IsolationLevel.READ_COMMITTED);
         while (true) {
             long from = next;
-            Records.Fetched fetched = reader.records.fetch(partition, from, IsolationLevel.READ_COMMITTED, FETCH_BYTES);
+            Records.Fetched fetched;
+            try {
+                fetched = reader.records.fetch(partition, from, IsolationLevel.READ_COMMITTED, FETCH_BYTES);
+            } catch (RequestFailed e) {
+                if (e.error() != Errors.CORRUPT_MESSAGE) {
+                    throw e;
+                }
+                // The reader seeks past a loss, and the ledger must then explain what it misses.
+                next++;
+                continue;
+            }
             if (isSuperseded() || fetched.leader() != image().partition(0).leader()) {
                 throw new RequestFailed(Errors.NOT_LEADER_OR_FOLLOWER, partition + " has another leader");
             }
             List<RecordBatch> batches = fetched.batches();
+            requireNoLossAmong(batches);
             rows(batches).stream().filter(row -> row.offset() >= from).forEach(rows::add);
             next = batches.isEmpty() ? from : batches.get(batches.size() - 1).nextOffset();
             if (next == from
@@ -269,6 +282,18 @@ final class LastCopyAudit {
             if (next == from || next >= fetched.data().highWatermark()) {
                 return new Read(rows, next);
             }
+        }
+    }
+
+    /** Nobody acknowledges a loss in this swarm. */
+    private void requireNoLossAmong(List<RecordBatch> batches) {
+        for (RecordBatch batch : batches) {
+            ByteBuffer bytes = ByteBuffer.allocate(batch.sizeInBytes());
+            batch.writeTo(bytes);
+            world.require(
+                    !Placeholders.is(bytes, 0),
+                    Invariant.LAST_COPY,
+                    () -> "A consumer of " + partition + " has skipped the lost offset " + batch.baseOffset() + " without an error");
         }
     }
 

@@ -112,7 +112,7 @@ public enum Invariant {
     OPEN_FORWARDING,
     /** After a stop, a new producer gets no ID that a mirrored batch may have. */
     FRESH_PRODUCER_IDS,
-    /** A record that Kagami could serve stays readable, unless accepted configs or an ordinary purge have removed it, or the ledger names it. */
+    /** A record that Kagami could serve stays readable, unless accepted configs or an ordinary purge have removed it, or the ledger names it. No consumer skips a damaged one without an error. */
     LAST_COPY,
     /**
      * After a step that a notice or a guide offers, a consumer on each cluster gets every record that it got before, and none twice, except for as many as
