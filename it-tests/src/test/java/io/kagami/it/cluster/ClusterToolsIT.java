@@ -148,6 +148,8 @@ class ClusterToolsIT {
                 .doesNotExist());
         assertThat(ok(1, "LogDirsCommand", "--describe --broker-list 3")).contains("moved-0");
         cluster.assertReplicasIdentical();
+        // The test of elections stops both of its replicas, and counts the partitions without a leader.
+        ok(1, TOPICS, "--delete --topic moved");
     }
 
     private static Path write(String name, String text) throws IOException {
