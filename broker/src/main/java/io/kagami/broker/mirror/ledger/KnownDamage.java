@@ -56,10 +56,13 @@ public final class KnownDamage {
                 lost.range().state() == DamagedRange.State.COPIED);
     }
 
-    /** The topics with unacknowledged losses. An operator acknowledges whole topics, and one entry can stand for others. */
+    /** The topics with unacknowledged losses on a disk. An operator acknowledges whole topics, and one entry can stand for others. */
     public CompletionStage<Set<Uuid>> unacknowledged() {
         return ledger.openLosses(Wait.PATIENTLY)
-                .thenApply(open -> open.stream().map(LedgerEntry::topicId).collect(Collectors.toSet()));
+                .thenApply(open -> open.stream()
+                        .filter(entry -> entry.object() == null)
+                        .map(LedgerEntry::topicId)
+                        .collect(Collectors.toSet()));
     }
 
     /** Records the loss of offloaded batches once for each object, and completes with whether it is acknowledged. */

@@ -60,8 +60,9 @@ final class LossReports {
         if (recorded.isEmpty() || !accepting.isDone()) {
             return;
         }
-        accepting = unacknowledged
-                .get()
+        // An exception must not reach the repair thread, whose schedule it would end.
+        accepting = accepting
+                .thenCompose(previous -> unacknowledged.get())
                 .thenCompose(open -> allOf(recorded.stream()
                         .filter(loss -> !open.contains(loss.replica().topicId()))
                         .map(loss -> loss.replica().advanceLoss(loss.range(), State.ACCEPTED))))
@@ -69,8 +70,7 @@ final class LossReports {
                     // The check reports a ledger that cannot be read.
                     LOG.debug("The acknowledged losses are not known: {}", Causes.rootMessage(failure));
                     return null;
-                })
-                .toCompletableFuture();
+                });
     }
 
     private static Stream<Loss> lossesOf(Replica replica, Predicate<DamagedRange> which) {
