@@ -99,9 +99,11 @@ class ClusterToolsIT {
                 .contains("Leader: 3\tReplicas: 3,2\tIsr: 3,2", "Leader: 2\tReplicas: 2,1\tIsr: 2,1");
 
         cluster.node(3).sigterm();
-        Eventually.succeeds(SOON, () -> assertThat(ok(1, TOPICS, "--describe --under-replicated-partitions"))
-                .contains("Topic: pinned\tPartition: 0\tLeader: 2\tReplicas: 3,2\tIsr: 2")
-                .doesNotContain("Topic: pinned\tPartition: 1"));
+        Eventually.succeeds(
+                SOON,
+                () -> assertThat(ok(1, TOPICS, "--describe --under-replicated-partitions"))
+                        .contains("Topic: pinned\tPartition: 0\tLeader: 2\tReplicas: 3,2\tIsr: 2")
+                        .doesNotContain("Topic: pinned\tPartition: 1"));
         assertThat(ok(1, TOPICS, "--describe --under-min-isr-partitions"))
                 .contains("Topic: spread", "Elr: 3")
                 .doesNotContain("pinned");
@@ -109,8 +111,9 @@ class ClusterToolsIT {
         ok(2, TOPICS, "--delete --topic spread,pinned");
         cluster.node(3).start();
         assertThat(ok(3, TOPICS, "--list")).doesNotContain("spread", "pinned");
-        Eventually.succeeds(SOON, () -> assertThat(cluster.node(3).data().resolve("pinned-0"))
-                .doesNotExist());
+        Eventually.succeeds(
+                SOON,
+                () -> assertThat(cluster.node(3).data().resolve("pinned-0")).doesNotExist());
     }
 
     @Test
@@ -132,20 +135,25 @@ class ClusterToolsIT {
                 .all());
         assertThat(ok(1, REASSIGN, "--list")).contains("moved-0: replicas: 2,3,1. adding: 2,3. removing: 1.");
         assertThat(ok(1, REASSIGN, "--cancel --preserve-throttles" + plan)).contains("Successfully cancelled");
-        Eventually.succeeds(SOON, () -> assertThat(
-                        KagamiCluster.ids(cluster.partitions("moved").get(0).replicas()))
-                .containsExactly(1));
+        Eventually.succeeds(
+                SOON,
+                () -> assertThat(KagamiCluster.ids(
+                                cluster.partitions("moved").get(0).replicas()))
+                        .containsExactly(1));
         cluster.node(3).start();
         cluster.awaitBrokers();
 
         assertThat(ok(3, REASSIGN, "--execute --throttle 5000000" + plan))
                 .contains("throttle limit was set to 5000000");
-        Eventually.succeeds(SOON, () -> assertThat(ok(2, REASSIGN, "--verify" + plan))
-                .contains("moved-0 is completed", "Clearing broker-level throttles on brokers 1,2,3"));
+        Eventually.succeeds(
+                SOON,
+                () -> assertThat(ok(2, REASSIGN, "--verify" + plan))
+                        .contains("moved-0 is completed", "Clearing broker-level throttles on brokers 1,2,3"));
         assertThat(ok(2, "ConfigCommand", "--describe --entity-type brokers")).doesNotContain("throttled");
         assertThat(Reading.values(cluster.node(1), "moved", "read_committed")).containsExactly("served");
-        Eventually.succeeds(SOON, () -> assertThat(cluster.node(1).data().resolve("moved-0"))
-                .doesNotExist());
+        Eventually.succeeds(
+                SOON,
+                () -> assertThat(cluster.node(1).data().resolve("moved-0")).doesNotExist());
         assertThat(ok(1, "LogDirsCommand", "--describe --broker-list 3")).contains("moved-0");
         cluster.assertReplicasIdentical();
         // The test of elections stops both of its replicas, and counts the partitions without a leader.
@@ -176,8 +184,10 @@ class ClusterToolsIT {
         Fill.one(cluster.bootstrap(), "elected");
         cluster.node(3).kill9();
         cluster.node(2).start();
-        Eventually.succeeds(SOON, () -> assertThat(ok(1, TOPICS, "--describe --unavailable-partitions"))
-                .contains("Topic: elected\tPartition: 0\tLeader: none"));
+        Eventually.succeeds(
+                SOON,
+                () -> assertThat(ok(1, TOPICS, "--describe --unavailable-partitions"))
+                        .contains("Topic: elected\tPartition: 0\tLeader: none"));
         assertThat(cluster.metric(1, "kagami_offline_partitions")).isOne();
         assertThat(cluster.node(1).http("/health/ready").body()).contains("partitions without a leader: elected-0");
         assertThat(ok(1, ELECTION, "--election-type unclean" + partition))
@@ -204,9 +214,11 @@ class ClusterToolsIT {
         String voter = " --controller-id " + leader + " --controller-directory-id " + cluster.directoryId(leader);
         assertThat(ok(follower, QUORUM, "remove-controller" + voter)).contains("Removed KRaft controller " + leader);
         assertThat(refused(follower, QUORUM, "remove-controller" + voter)).contains("is not a voter");
-        Eventually.succeeds(SOON, () -> assertThat(ok(leader, QUORUM, "describe --replication"))
-                .containsPattern(leader + "\\s+" + cluster.directoryId(leader) + ".*Observer")
-                .contains("Leader", "Follower"));
+        Eventually.succeeds(
+                SOON,
+                () -> assertThat(ok(leader, QUORUM, "describe --replication"))
+                        .containsPattern(leader + "\\s+" + cluster.directoryId(leader) + ".*Observer")
+                        .contains("Leader", "Follower"));
 
         KagamiProcess node = cluster.node(leader);
         node.configure("process.roles", KagamiCluster.BROKER_AND_CONTROLLER);

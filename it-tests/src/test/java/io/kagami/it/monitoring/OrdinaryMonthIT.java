@@ -67,6 +67,7 @@ class OrdinaryMonthIT {
 
     /** The state's log grows with the test's duration. */
     private static final Pattern RECORD_FILE = Pattern.compile("salvage/.*|(?!unchanged|__mirror_state).*\\.log.*");
+
     private static final String DISKS = "alertname!~\"KagamiDisk(SpaceLow|NearFloor)\"";
     private static final String REPARTITION = "totals-by-shop-repartition";
     private static final int RECORDS = 2_000;

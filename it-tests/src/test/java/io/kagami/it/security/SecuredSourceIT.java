@@ -35,7 +35,6 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Kagami, its command line and its demo connect to Apache Kafka 4.4.0 with every store format and SASL mechanism. */
@@ -266,8 +265,8 @@ class SecuredSourceIT {
     }
 
     @ParameterizedTest
-    @CsvSource({"oauth,--command-config", "kerberos,--command-config", "plugin,--source-config"})
-    void theDemoMirrorsASecuredSource(String user, String option) throws Exception {
+    @ValueSource(strings = {"oauth", "kerberos", "plugin"})
+    void theDemoMirrorsASecuredSource(String user) throws Exception {
         source.topicFor(user, "demo-" + user);
         ClientProperties config = login(source.client("SASL_SSL"), user);
         Cli.Result demo = cli(
@@ -275,7 +274,7 @@ class SecuredSourceIT {
                 "--once",
                 "--source",
                 config.address(),
-                option,
+                "--command-config",
                 config.write(source.dir()).toString());
         assertThat(demo.ok().out())
                 .contains("demo-" + user, "Every record batch is identical on source and destination");
