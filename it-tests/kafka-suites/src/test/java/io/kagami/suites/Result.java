@@ -14,7 +14,7 @@ record Result(Verdict verdict, String className, String method, String id, long 
         FAILED,
         /** It needs a part of Kafka's own broker, so it can judge no other. */
         INSIDE,
-        /** An assumption of the test does not hold. */
+        /** An assumption of the test does not hold, or it passes without a node. */
         SKIPPED
     }
 

@@ -24,13 +24,13 @@ import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestIdentifier;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
+import org.opentest4j.TestAbortedException;
 
 /**
  * The JVM in which Kafka's tests run, one at a time, because they use system properties and capture the output. It reads the tasks of its {@link Worker},
  * and answers each with a line for each {@link Result} and an empty one. Its arguments are the command of the host.
  */
 final class Runner implements TestExecutionListener {
-    static final String PATCHED = "suites.patched";
     private static final PrintStream RESULTS = System.out;
     private static final PrintStream LOG = System.err;
     private static final int REASON_LENGTH = 1_000;
@@ -44,9 +44,7 @@ final class Runner implements TestExecutionListener {
 
     static void main(String[] host) throws IOException, InterruptedException {
         System.setOut(LOG);
-        if (Boolean.getBoolean(PATCHED)) {
-            Patches.install();
-        }
+        Patches.install();
         Nodes.open(List.of(host));
         BufferedReader tasks = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         for (String task = tasks.readLine(); task != null; task = tasks.readLine()) {
@@ -79,6 +77,7 @@ final class Runner implements TestExecutionListener {
         if (test.isTest()) {
             beganNanos = System.nanoTime();
             Inside.take();
+            Nodes.takeUse();
             LOG.println("==== " + Instant.now() + " " + test.getUniqueId());
         }
     }
@@ -100,9 +99,12 @@ final class Runner implements TestExecutionListener {
         Verdict verdict = !faults.isEmpty()
                 ? Verdict.FAILED
                 : switch (result.getStatus()) {
-                    case SUCCESSFUL -> Verdict.PASSED;
+                    case SUCCESSFUL -> Nodes.takeUse() ? Verdict.PASSED : Verdict.SKIPPED;
                     case ABORTED -> Verdict.SKIPPED;
-                    case FAILED -> inside.isPresent() ? Verdict.INSIDE : Verdict.FAILED;
+                    case FAILED ->
+                        failure.filter(Runner::followsAbort).isPresent()
+                                ? Verdict.SKIPPED
+                                : inside.isPresent() ? Verdict.INSIDE : Verdict.FAILED;
                 };
         RESULTS.println(new Result(
                         verdict,
@@ -112,5 +114,10 @@ final class Runner implements TestExecutionListener {
                         (System.nanoTime() - beganNanos) / 1_000_000,
                         reason.substring(0, Math.min(reason.length(), REASON_LENGTH)))
                 .line());
+    }
+
+    /** A test's clean-up can fail on what its aborted set-up has not made. */
+    private static boolean followsAbort(Throwable failure) {
+        return Stream.of(failure.getSuppressed()).anyMatch(TestAbortedException.class::isInstance);
     }
 }

@@ -110,7 +110,6 @@ final class Worker implements AutoCloseable {
                 "-ea",
                 "-XX:+EnableDynamicAgentLoading",
                 "-Djdk.attach.allowAttachSelf=true",
-                "-D" + Runner.PATCHED + "=" + suite.release().equals(Suite.LATEST),
                 "-Djunit.jupiter.extensions.autodetection.enabled=true",
                 "-Djunit.jupiter.execution.timeout.default=5m"));
         List.of("lang", "util", "io", "nio")

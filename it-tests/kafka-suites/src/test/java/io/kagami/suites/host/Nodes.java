@@ -34,6 +34,7 @@ public final class Nodes {
     private static final Queue<String> FAULTS = new ConcurrentLinkedQueue<>();
 
     private static PrintWriter commands;
+    private static volatile boolean used;
 
     private Nodes() {}
 
@@ -69,6 +70,7 @@ public final class Nodes {
 
     public static void start(Path file, Map<?, ?> keys) throws IOException, InterruptedException {
         RUNNING.add(write(file, keys));
+        used = true;
         String failure = ask("start\t" + file + "\t"
                 + Host.LOGIN_FILES.stream()
                         .map(key -> System.getProperty(key, ""))
@@ -91,6 +93,13 @@ public final class Nodes {
         for (Path file : RUNNING) {
             stop(file);
         }
+    }
+
+    /** Whether a node has run since the last call. */
+    public static boolean takeUse() {
+        boolean result = used;
+        used = !RUNNING.isEmpty();
+        return result;
     }
 
     /** Those since the last call. */

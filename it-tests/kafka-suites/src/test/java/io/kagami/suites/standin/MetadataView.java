@@ -5,6 +5,7 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
@@ -21,7 +22,6 @@ import org.apache.kafka.controller.ResultOrError;
 import org.apache.kafka.image.MetadataDelta;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.image.MetadataProvenance;
-import org.apache.kafka.metadata.KRaftMetadataCache;
 import org.apache.kafka.server.common.KRaftVersion;
 import org.apache.kafka.server.common.MetadataVersion;
 
@@ -49,7 +49,7 @@ final class MetadataView {
     }
 
     /** It has the configs that this call of the cache may read. */
-    KRaftMetadataCache cache(Method method, Object[] arguments) {
+    Object cache(Method method, Object[] arguments) throws ReflectiveOperationException {
         delta.replay(new FeatureLevelRecord()
                 .setName(MetadataVersion.FEATURE_NAME)
                 .setFeatureLevel(MetadataVersion.LATEST_PRODUCTION.featureLevel()));
@@ -62,8 +62,11 @@ final class MetadataView {
             topicIds().keySet().forEach(name -> resources.add(new ConfigResource(ConfigResource.Type.TOPIC, name)));
         }
         resources.forEach(this::addConfigs);
-        KRaftMetadataCache cache = new KRaftMetadataCache(node.id(), () -> KRaftVersion.KRAFT_VERSION_0);
-        cache.setImage(delta.apply(MetadataProvenance.EMPTY));
+        Class<?> type = Class.forName(
+                (Release.IS_LATEST ? "org.apache.kafka" : "kafka.server") + ".metadata.KRaftMetadataCache");
+        Supplier<KRaftVersion> version = () -> KRaftVersion.KRAFT_VERSION_0;
+        Object cache = type.getConstructor(int.class, Supplier.class).newInstance(node.id(), version);
+        type.getMethod("setImage", MetadataImage.class).invoke(cache, delta.apply(MetadataProvenance.EMPTY));
         return cache;
     }
 
@@ -72,13 +75,14 @@ final class MetadataView {
                 .setBrokerId(broker.nodeId())
                 .setRack(broker.rack())
                 .setFenced(false);
+        // The collection's own add has another signature in each release.
+        Collection<RegisterBrokerRecord.BrokerEndpoint> endpoints = record.endPoints();
         node.broker(broker.nodeId()).stream()
                 .flatMap(each -> each.ports().entrySet().stream())
-                .forEach(port -> record.endPoints()
-                        .add(new RegisterBrokerRecord.BrokerEndpoint()
-                                .setName(port.getKey())
-                                .setHost("localhost")
-                                .setPort(port.getValue())));
+                .forEach(port -> endpoints.add(new RegisterBrokerRecord.BrokerEndpoint()
+                        .setName(port.getKey())
+                        .setHost("localhost")
+                        .setPort(port.getValue())));
         delta.replay(record);
     }
 

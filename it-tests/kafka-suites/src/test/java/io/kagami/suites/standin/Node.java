@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.channels.ServerSocketChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -38,7 +39,7 @@ final class Node {
 
     private final int id;
     private final String clusterId;
-    private final ServerSocketFactory sockets;
+    private final Binder sockets;
     private final Path file;
     private final Map<String, String> keys = new TreeMap<>();
     private final SequencedMap<String, Integer> ports = new LinkedHashMap<>();
@@ -49,10 +50,24 @@ final class Node {
 
     private volatile boolean running;
 
+    private interface Binder {
+        ServerSocketChannel bind(String listener, InetSocketAddress address) throws IOException;
+    }
+
     private Node(SharedServer shared, KafkaConfig config) {
         id = config.nodeId();
         clusterId = shared.clusterId();
-        sockets = shared.socketFactory();
+        if (Release.IS_LATEST) {
+            ServerSocketFactory factory = shared.socketFactory();
+            sockets = new Binder() {
+                @Override
+                public ServerSocketChannel bind(String listener, InetSocketAddress address) throws IOException {
+                    return factory.openServerSocket(listener, address, 50, -1);
+                }
+            };
+        } else {
+            sockets = (listener, address) -> ServerSocketChannel.open().bind(address);
+        }
         file = Nodes.newFile(id);
         config.originals().forEach((key, value) -> {
             if (value != null) {
@@ -173,6 +188,10 @@ final class Node {
     }
 
     private void configure() throws IOException {
+        if (config("controller.quorum.voters", "").isEmpty()
+                && config("controller.quorum.bootstrap.servers", "").contains(",")) {
+            throw new Inside("the voters in the directory that Kafka's kit has formatted");
+        }
         bindPorts();
         keys.put("cluster.id", clusterId);
         // An earlier test may have had the same cluster ID.
@@ -190,6 +209,10 @@ final class Node {
         if (!keys.containsKey("log.dir")) {
             keys.putIfAbsent("log.dirs", keys.get("metadata.log.dir"));
         }
+        if (!Release.IS_LATEST) {
+            // The control would keep the feature levels of the test's release.
+            keys.put("metadata.log.dir", Files.createTempDirectory("metadata").toString());
+        }
         if (hasAuthorizer()) {
             keys.merge("super.users", "User:" + Probe.USER, (others, own) -> others + ";" + own);
         }
@@ -204,8 +227,8 @@ final class Node {
         for (String listener : keys.get("listeners").split("\\s*,\\s*", 0)) {
             String name = listener.substring(0, listener.indexOf(':')).toUpperCase(Locale.ROOT);
             int wanted = Integer.parseInt(listener.substring(listener.lastIndexOf(':') + 1));
-            try (ServerSocketChannel socket = sockets.openServerSocket(
-                    name, new InetSocketAddress(InetAddress.getLoopbackAddress(), wanted), 50, -1)) {
+            try (ServerSocketChannel socket =
+                    sockets.bind(name, new InetSocketAddress(InetAddress.getLoopbackAddress(), wanted))) {
                 ports.put(name, socket.socket().getLocalPort());
             }
             listeners.add(name + "://localhost:" + ports.get(name));

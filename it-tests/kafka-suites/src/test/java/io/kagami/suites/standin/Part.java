@@ -14,6 +14,7 @@ import java.lang.reflect.ParameterizedType;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
@@ -27,9 +28,11 @@ import org.apache.kafka.common.internals.Plugin;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
 import org.apache.kafka.common.network.ListenerName;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
+import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.server.authorizer.Authorizer;
 import org.objenesis.ObjenesisHelper;
 import scala.Option;
+import scala.jdk.javaapi.CollectionConverters;
 
 /**
  * An object inside a server. What Kafka's test helpers poll there is answered by requests to the node, and any other call ends the test as {@link Inside}.
@@ -38,6 +41,10 @@ import scala.Option;
  */
 record Part(Node node, String name, TopicPartition partition) implements InvocationHandler {
     private static final Map<Class<?>, Class<?>> SUBCLASSES = new ConcurrentHashMap<>();
+
+    /** Kafka 3.9 wants this class, and 4.4 any map. */
+    private static final Properties OFFSETS_TOPIC_CONFIGS = Utils.mkProperties(
+            Map.of("cleanup.policy", "compact", "compression.type", "producer", "segment.bytes", "104857600"));
 
     Part(Node node, String name) {
         this(node, name, null);
@@ -101,14 +108,14 @@ record Part(Node node, String name, TopicPartition partition) implements Invocat
         return switch (path) {
             case "socketServer.boundPort" -> node.port((ListenerName) arguments[0]);
             // A node's start returns only when it is ready.
-            case "controller.waitForReadyBrokers" -> CompletableFuture.completedFuture(null);
+            case "controller.waitForReadyBrokers", "lifecycleManager.initialUnfenceFuture" ->
+                CompletableFuture.completedFuture(null);
             case "controller.isActive" ->
                 node.isRunning() && node.probe().quorum().leaderId() == node.id();
             case "controller.findAllTopicIds" -> CompletableFuture.completedFuture(new MetadataView(node).topicIds());
             case "controller.findTopicIds" ->
                 CompletableFuture.completedFuture(new MetadataView(node).findTopicIds(arguments[1]));
-            case "groupCoordinator.groupMetadataTopicConfigs" ->
-                Map.of("cleanup.policy", "compact", "compression.type", "producer", "segment.bytes", "104857600");
+            case "groupCoordinator.groupMetadataTopicConfigs" -> OFFSETS_TOPIC_CONFIGS;
             case "dataPlaneRequestProcessor.authorizerPlugin", "controllerApis.authorizerPlugin" -> authorizer(node);
             case "dataPlaneRequestProcessor.brokerId" -> node.id();
             case "dataPlaneRequestProcessor.isConsumerGroupProtocolEnabled" ->
@@ -116,14 +123,18 @@ record Part(Node node, String name, TopicPartition partition) implements Invocat
             case "replicaManager.metadataCache",
                     "dataPlaneRequestProcessor.metadataCache",
                     "replicaManager.logManager",
+                    "raftManager.replicatedLog",
                     "raftManager.raftLog" -> new Part(node, method.getName()).as(method.getReturnType());
-            case "raftLog.endOffset" ->
+            case "raftLog.endOffset", "replicatedLog.endOffset" ->
                 method.getReturnType()
                         .getConstructor(long.class)
                         .newInstance(node.probe().quorum().highWatermark());
             case "loader.lastAppliedOffset" -> fetchedMetadata() - 1;
             // The helpers search these for the files of a deleted topic, whose names are Kafka's own.
-            case "logManager.liveLogDirs" -> List.of();
+            case "logManager.liveLogDirs" ->
+                Release.IS_LATEST
+                        ? List.of()
+                        : CollectionConverters.asScala(List.of()).toList();
             case "replicaManager.onlinePartition" -> replica(method, "partition", (TopicPartition) arguments[0]);
             case "replicaManager.localLog", "replicaManager.getLog", "logManager.getLog" ->
                 replica(method, "log", (TopicPartition) arguments[0]);

@@ -31,8 +31,9 @@ import net.bytebuddy.implementation.StubMethod;
 import net.bytebuddy.implementation.bind.annotation.SuperCall;
 import net.bytebuddy.matcher.ElementMatcher;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.junit.jupiter.api.Assumptions;
 
-/** All that is changed in the classes of Kafka 4.4, both for Kagami and for the control. */
+/** All that is changed in Kafka's classes, both for Kagami and for the control. */
 public final class Patches {
     private static final String UNCLEAN = "org.apache.kafka.server.UncleanLeaderElectionTest";
 
@@ -68,6 +69,11 @@ public final class Patches {
         patches.change(
                 "org.apache.kafka.common.message.ApiMessageType",
                 type -> type.visit(Advice.to(ReleasedVersions.class).on(named("highestSupportedVersion"))));
+        if (!Release.IS_LATEST) {
+            patches.change(
+                    "kafka.utils.TestInfoUtils$",
+                    type -> type.visit(Advice.to(OnlyKraft.class).on(named("isKRaft"))));
+        }
         patches.agent.installOn(ByteBuddyAgent.install());
     }
 
@@ -91,6 +97,16 @@ public final class Patches {
         @SuppressWarnings("UnusedVariable") // The assignment is inlined into the patched method.
         static void enter(@Advice.Argument(value = 0, readOnly = false) boolean unstable) {
             unstable = false;
+        }
+    }
+
+    /** Most tests of Kafka 3.9 run a second time with ZooKeeper. */
+    static final class OnlyKraft {
+        private OnlyKraft() {}
+
+        @Advice.OnMethodExit
+        static void exit(@Advice.Return boolean kraft) {
+            Assumptions.assumeTrue(kraft, "It needs ZooKeeper");
         }
     }
 

@@ -14,10 +14,6 @@ import org.apache.kafka.server.common.Feature;
 
 /** A test's {@link BrokerServer} or {@link ControllerServer}. Its start and its stop are those of a {@link Node}. */
 final class Server {
-    /** Kagami has only their latest levels. */
-    private static final List<Feature> FEATURES =
-            List.of(Feature.GROUP_VERSION, Feature.SHARE_VERSION, Feature.STREAMS_VERSION, Feature.TRANSACTION_VERSION);
-
     private final Object server;
     private final SharedServer shared;
     private final Node node;
@@ -63,7 +59,7 @@ final class Server {
     }
 
     private void start() throws IOException, InterruptedException {
-        if (server instanceof ControllerServer controller) {
+        if (Release.IS_LATEST && server instanceof ControllerServer controller) {
             requireLatestFeatures(controller);
             node.bootstrap(controller.bootstrapMetadata());
         }
@@ -74,10 +70,11 @@ final class Server {
         }
     }
 
-    /** A level that merely follows from the test's metadata version is not one that it asks for. */
+    /** Kagami has only the latest levels. One that merely follows from the test's metadata version is not one that it asks for. */
     private static void requireLatestFeatures(ControllerServer controller) {
         BootstrapMetadata wanted = controller.bootstrapMetadata();
-        for (Feature feature : FEATURES) {
+        for (Feature feature : List.of(
+                Feature.GROUP_VERSION, Feature.SHARE_VERSION, Feature.STREAMS_VERSION, Feature.TRANSACTION_VERSION)) {
             if (wanted.source().equals("testkit")
                     && wanted.featureLevel(feature.featureName())
                             < Math.min(feature.defaultLevel(wanted.metadataVersion()), feature.latestProduction())) {

@@ -29,7 +29,6 @@ import java.util.SortedSet;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -169,8 +168,12 @@ public final class DiskAudit {
     private static boolean showsCompaction(List<RecordBatch> batches) {
         return batches.stream().anyMatch(batch -> batch.deleteHorizonMs().isPresent())
                 || (!batches.isEmpty()
-                        && batches.stream().mapToLong(batch -> Utils.toList(batch.iterator()).size()).sum()
-                                < batches.getLast().nextOffset() - batches.getFirst().baseOffset());
+                        && batches.stream()
+                                        .mapToLong(batch ->
+                                                Utils.toList(batch.iterator()).size())
+                                        .sum()
+                                < batches.getLast().nextOffset()
+                                        - batches.getFirst().baseOffset());
     }
 
     private static void expectEqual(String what, List<?> one, List<?> other) {

@@ -1,9 +1,8 @@
 package io.kagami.sim.lifecycle;
 
-import io.kagami.log.core.Placeholders;
-import java.nio.ByteBuffer;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.TopicImage;
+import io.kagami.log.core.Placeholders;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.status.KeptItem;
 import io.kagami.sim.client.ReadCommitted;
@@ -18,6 +17,7 @@ import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.KeptCopies;
 import io.kagami.sim.world.Node;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -293,7 +293,8 @@ final class LastCopyAudit {
             world.require(
                     !Placeholders.is(bytes, 0),
                     Invariant.LAST_COPY,
-                    () -> "A consumer of " + partition + " has skipped the lost offset " + batch.baseOffset() + " without an error");
+                    () -> "A consumer of " + partition + " has skipped the lost offset " + batch.baseOffset()
+                            + " without an error");
         }
     }
 
