@@ -208,6 +208,20 @@ class LogRepairTest {
         assertThat(CompactedView.batches(damaged.view())).isEqualTo(CompactedView.batches(intact.view()));
     }
 
+    /** A reader of the bucket's copy would not know of the loss. */
+    @ParameterizedTest
+    @CsvSource({"LOST, 4", "RECORDED, 4", "ACCEPTED, 12"})
+    void aLossIsEvictedOnlyOnceItIsAccepted(State state, long evictedEnd) throws Exception {
+        RepairedLog damaged = replica(PLAIN, 0);
+        damaged.flip(5, RECORD);
+        damaged.scrub();
+        damaged.repair();
+        damaged.integrity().advance(DamagedRange.pending(5, 6).in(State.LOST), state);
+
+        assertThat(((SegmentedView) damaged.view()).evictedBelow(12).endOffset())
+                .isEqualTo(evictedEnd);
+    }
+
     @Test
     void aRangeIsPendingWhileACopyMayExistAndIsSkippedOnlyOnceItIsLost() throws Exception {
         RepairedLog damaged = replica(PLAIN, 0);

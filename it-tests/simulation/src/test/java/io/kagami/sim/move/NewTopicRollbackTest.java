@@ -150,8 +150,9 @@ class NewTopicRollbackTest {
                             .orElseThrow()))
                     .containsExactly("SOURCE_IN_USE");
             assertThat(world.run(STATUS).status().topics())
-                    .extracting(MoveStatus.Topic::stage)
-                    .containsOnly(Stage.TWO_WAY);
+                    .as("no process follows the copy back, so its lag is unknown")
+                    .extracting(MoveStatus.Topic::stage, MoveStatus.Topic::lag)
+                    .containsOnly(tuple(Stage.TWO_WAY, -1L));
             assertThat(world.run(BOTH, ABANDON, TWO_WAY, YES).state()).isEqualTo(Outcome.State.ABANDONED);
             assertThat(world.run(STATUS).status().topics())
                     .extracting(MoveStatus.Topic::stage)
