@@ -252,7 +252,7 @@ class LogDirsTest {
                         .partitions()
                         .get(0)
                         .errorCode())
-                .isZero());
+                .isEqualTo(Errors.CORRUPT_MESSAGE.code()));
         soon(() -> assertThat(readiness()).contains("t-0"));
     }
 

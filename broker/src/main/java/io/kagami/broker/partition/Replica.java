@@ -1,6 +1,7 @@
 package io.kagami.broker.partition;
 
 import io.kagami.broker.metadata.core.PartitionId;
+import io.kagami.broker.partition.core.ReadLease;
 import io.kagami.log.DamagedRange;
 import io.kagami.log.LogIntegrity;
 import io.kagami.log.LogPrefix;
@@ -15,6 +16,10 @@ public interface Replica extends Partition {
     }
 
     ReplicaRole role();
+
+    default ReadLease lease() {
+        return role().lease();
+    }
 
     /**
      * Whether the node is still opening the log, and the partition has no leader. Such a replica is not reported as offline, so that the election

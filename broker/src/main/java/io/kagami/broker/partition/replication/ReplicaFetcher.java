@@ -200,7 +200,7 @@ final class ReplicaFetcher {
         return new Offer(
                 replica.view().startOffset(),
                 context.servesConsumers() && replica.settled()
-                        ? replica.role().lease().offer(assignment.leaderEpoch(), Platform.nanoTime())
+                        ? replica.lease().offer(assignment.leaderEpoch(), Platform.nanoTime())
                         : ReadLease.NO_OFFER);
     }
 
@@ -299,7 +299,7 @@ final class ReplicaFetcher {
         session.remove(id);
         if (offers.remove(id) != null) {
             offersToCheck.remove(id);
-            assigned.get(id).replica().role().lease().leave(leases);
+            assigned.get(id).replica().lease().leave(leases);
         }
     }
 
@@ -388,7 +388,7 @@ final class ReplicaFetcher {
         leases.renew(sentNanos, context.config().fetchWaitMaxMs());
         for (PartitionId id : plan.toSend().keySet()) {
             if (offers.containsKey(id)) {
-                assigned.get(id).replica().role().lease().join(leases);
+                assigned.get(id).replica().lease().join(leases);
             }
         }
         CompletableFuture.allOf(appends.toArray(CompletableFuture<?>[]::new)).whenComplete((done, bug) -> {
@@ -404,7 +404,7 @@ final class ReplicaFetcher {
         Assignment assignment = assigned.get(id);
         Errors error = Errors.forCode(data.errorCode());
         if (error != Errors.NONE || data.divergingEpoch().epoch() >= 0) {
-            assignment.replica().role().lease().revoke();
+            assignment.replica().lease().revoke();
         }
         if (!LeaderResponse.isApplicable(error)) {
             backOff(id, error.message(), error == Errors.UNKNOWN_LEADER_EPOCH || error == Errors.FENCED_LEADER_EPOCH);

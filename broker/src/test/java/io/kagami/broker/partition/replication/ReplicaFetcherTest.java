@@ -7,6 +7,7 @@ import io.kagami.broker.config.ClusterConfig;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.network.peer.Peers;
 import io.kagami.broker.partition.Replica;
+import io.kagami.broker.partition.core.ReadLease;
 import io.kagami.broker.partition.replication.ReplicaFetcher.Assignment;
 import io.kagami.log.LogView;
 import io.kagami.protocol.client.Connection;
@@ -83,6 +84,8 @@ class ReplicaFetcherTest {
                                 any -> view,
                                 "leaderEpoch",
                                 any -> 1,
+                                "lease",
+                                any -> new ReadLease(),
                                 "dropsDamagedTail",
                                 any -> false,
                                 "replicate",

@@ -118,7 +118,7 @@ public final class RackAwareReader {
     private Optional<Found> awaitLeader(
             Wanted wanted, TopicImage topic, Replica replica, boolean committed, Room room) {
         PartitionImage partition = topic.partition(replica.partition());
-        ReadLease lease = replica.role().lease();
+        ReadLease lease = replica.lease();
         return isInSync(partition, self)
                         && !lease.isConfirmed(partition.leaderEpoch())
                         && lease.hasTimeLeft(Platform.nanoTime())
@@ -185,7 +185,7 @@ public final class RackAwareReader {
                 && newest.leaderEpoch() == leaderEpoch
                 && isInSync(newest, self)
                 && replica.mode() != Partition.Mode.OFFLINE
-                && replica.role().lease().isHeld(leaderEpoch, Platform.nanoTime());
+                && replica.lease().isHeld(leaderEpoch, Platform.nanoTime());
     }
 
     private static boolean isInSync(PartitionImage partition, int broker) {
