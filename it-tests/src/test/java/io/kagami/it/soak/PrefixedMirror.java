@@ -19,8 +19,15 @@ final class PrefixedMirror implements AutoCloseable {
     private static final String PREFIX = "eu.";
     private static final Role GROUP = Role.BILLING;
 
-    static final Map<String, String> SETTINGS =
-            Map.of("topics.prefix", PREFIX, "topics.include", GROUP.topic, "groups.sync.interval.ms", "5000");
+    static final Map<String, String> SETTINGS = Map.of(
+            "topics.prefix",
+            PREFIX,
+            "topics.include",
+            GROUP.topic,
+            "failover.mode",
+            "covered",
+            "groups.sync.interval.ms",
+            "5000");
 
     private final Sites sites;
     private final Commands commands;
@@ -54,10 +61,11 @@ final class PrefixedMirror implements AutoCloseable {
         audit();
         Eventually.succeeds(Progress.STALL, () -> {
             Map<TopicPartition, Long> copied = Sites.committed(sites.nodes.admin(), GROUP.id());
-            assertThat(prefixed(committed())).hasSameSizeAs(partitions).allSatisfy((partition, now) -> assertThat(
-                            copied.get(partition))
-                    .as("the offset of %s in %s", GROUP, partition)
-                    .isBetween(committed.get(partition), now));
+            assertThat(prefixed(committed()))
+                    .hasSameSizeAs(partitions)
+                    .allSatisfy((partition, now) -> assertThat(copied.get(partition))
+                            .as("the offset of %s in %s", GROUP, partition)
+                            .isBetween(committed.get(partition), now));
         });
     }
 
