@@ -95,7 +95,7 @@ public enum BrokerKey {
             "",
             any(ConfigDef.Type.STRING),
             Update.READ_ONLY,
-            "With org.apache.kafka.common.replica.RackAwareReplicaSelector, a consumer fetches from an in-sync replica whose broker.rack equals its client.rack. If it is empty, the leader sends no consumer to a follower."),
+            "With org.apache.kafka.common.replica.RackAwareReplicaSelector, the leader sends a consumer to an in-sync replica whose broker.rack equals its client.rack."),
     HEARTBEAT_INTERVAL(
             "broker.heartbeat.interval.ms",
             "1000",

@@ -1,7 +1,6 @@
 package io.kagami.broker.metadata.core;
 
 import io.kagami.mirror.core.Feature;
-import java.net.InetAddress;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.Objects;
@@ -31,19 +30,7 @@ public record QuotaEntity(String user, String clientId, String ip) implements Co
                         parts.get(ClientQuotaEntity.CLIENT_ID),
                         parts.get(ClientQuotaEntity.IP)))
                 .filter(entity -> !parts.isEmpty() && entity.parts().equals(parts))
-                .filter(entity -> entity.ip == null
-                        || (parts.size() == 1
-                                && (entity.ip.equals(DEFAULT)
-                                        || entity.address().isPresent())));
-    }
-
-    /** Empty unless {@link #ip} is a literal address. Host names are not resolved, because the nodes could get different answers. */
-    public Optional<InetAddress> address() {
-        try {
-            return Optional.ofNullable(ip).map(InetAddress::ofLiteral);
-        } catch (IllegalArgumentException noAddress) {
-            return Optional.empty();
-        }
+                .filter(entity -> entity.ip == null || parts.size() == 1);
     }
 
     /** Whether every node can read a record with this entity. */

@@ -7,6 +7,7 @@ import io.kagami.broker.metadata.core.SecurityState;
 import io.kagami.broker.security.audit.AuditLog;
 import io.kagami.broker.security.audit.SecurityWriter;
 import io.kagami.broker.security.core.QuotaType;
+import io.kagami.broker.security.quota.AddressQuotas;
 import io.kagami.mirror.ports.LocalQuotas;
 import io.kagami.protocol.client.admin.ClientQuota;
 import java.util.ArrayList;
@@ -40,6 +41,7 @@ public record QuotasPort(SecurityWriter security) implements LocalQuotas {
     @Override
     public boolean canEnforce(ClientQuota quota, double value) {
         return QuotaEntity.of(quota.entity())
+                .filter(AddressQuotas::canEnforce)
                 .flatMap(entity -> QuotaType.fromKey(quota.key()).filter(type -> type.appliesTo(entity)))
                 .filter(type -> type.accepts(value))
                 .isPresent();

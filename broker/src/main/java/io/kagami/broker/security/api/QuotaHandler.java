@@ -10,6 +10,7 @@ import io.kagami.broker.network.Session;
 import io.kagami.broker.security.audit.AuditLog;
 import io.kagami.broker.security.audit.SecurityWriter;
 import io.kagami.broker.security.core.QuotaType;
+import io.kagami.broker.security.quota.AddressQuotas;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.client.admin.ClientQuota;
@@ -136,7 +137,8 @@ final class QuotaHandler {
                 return invalid("Give each entity type once, with a name that is not empty or as the default.");
             }
         }
-        QuotaEntity entity = QuotaEntity.of(parts).orElse(null);
+        QuotaEntity entity =
+                QuotaEntity.of(parts).filter(AddressQuotas::canEnforce).orElse(null);
         if (entity == null) {
             return invalid(
                     parts.keySet().equals(Set.of(ClientQuotaEntity.IP))

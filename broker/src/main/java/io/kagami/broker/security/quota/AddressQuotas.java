@@ -26,6 +26,21 @@ public final class AddressQuotas {
         this.buckets = new QuotaBuckets(nanos);
     }
 
+    /** False for a host name. It is not resolved, because the nodes could get different answers. */
+    public static boolean canEnforce(QuotaEntity entity) {
+        return entity.ip() == null
+                || entity.ip().equals(QuotaEntity.DEFAULT)
+                || address(entity).isPresent();
+    }
+
+    private static Optional<InetAddress> address(QuotaEntity entity) {
+        try {
+            return Optional.of(InetAddress.ofLiteral(entity.ip()));
+        } catch (IllegalArgumentException noAddress) {
+            return Optional.empty();
+        }
+    }
+
     /** Counts a connection if the quota has room for it. A refused one does not count, so a client that keeps trying gets in. */
     public synchronized boolean admit(InetAddress from) {
         index(state.get());
@@ -49,7 +64,7 @@ public final class AddressQuotas {
             rates.clear();
             current.quotas()
                     .forEach((entity, values) -> Optional.ofNullable(values.get(QuotaType.CONNECTION.key()))
-                            .ifPresent(rate -> rates.merge(entity.address(), Double.parseDouble(rate), Math::min)));
+                            .ifPresent(rate -> rates.merge(address(entity), Double.parseDouble(rate), Math::min)));
         }
     }
 }
