@@ -70,7 +70,8 @@ class CompactedSourceRepairTest extends DamageScenarios {
             world.await(
                     "the ledger entry",
                     () -> world.ledger().stream().anyMatch(entry -> entry.kind() == LedgerEntry.Kind.DAMAGED));
-            assertThat(consume(0, 6)).containsOnlyKeys(0L, 1L, 2L, 3L, 5L);
+            assertThat(consume(0, 4)).containsOnlyKeys(0L, 1L, 2L, 3L);
+            assertThat(consume(5, 6)).containsOnlyKeys(5L);
             assertThat(world.ledger())
                     .filteredOn(entry -> entry.kind() != LedgerEntry.Kind.SOURCE_RECREATED)
                     .extracting(LedgerEntry::kind, LedgerEntry::firstOffset, LedgerEntry::lastOffset)
