@@ -107,7 +107,10 @@ final class Masks {
     private String text(String text) {
         String masked = text;
         for (Map.Entry<String, String> word : words.entrySet()) {
-            masked = masked.replace(word.getKey(), word.getValue());
+            // The digits of a port can also occur within a UUID.
+            masked = word.getKey().matches("\\d+")
+                    ? masked.replaceAll("(?<![0-9a-f])" + word.getKey() + "(?![0-9a-f])", word.getValue())
+                    : masked.replace(word.getKey(), word.getValue());
         }
         masked = UUID.matcher(masked).replaceAll("<uuid>");
         return NUMBER.matcher(masked).replaceAll(match -> {
