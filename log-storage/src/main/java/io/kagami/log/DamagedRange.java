@@ -13,7 +13,7 @@ public record DamagedRange(long startOffset, long endOffset, long affectedOffset
     public enum State {
         /** An intact copy may exist. Reads of the range fail, so that no client skips it. */
         PENDING,
-        /** No intact copy exists. The fetches of consumers fail, and all other reads skip the range. */
+        /** No intact copy exists. The fetches of consumers fail, a push waits, and all other reads skip the range. */
         LOST,
         /** As {@link #LOST}, but this log has only found the placeholders, usually because it has copied them from a leader. */
         COPIED,

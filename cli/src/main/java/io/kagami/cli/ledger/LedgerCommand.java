@@ -12,6 +12,8 @@ import io.kagami.cli.wire.Ledger;
 import io.kagami.cli.wire.ListedEntry;
 import io.kagami.protocol.client.blocking.Refused;
 import io.kagami.protocol.client.blocking.Wire;
+import io.kagami.protocol.ledger.LedgerEntry;
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.status.CommandText;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,7 +55,8 @@ public final class LedgerCommand implements Callable<Integer> {
 
     @Option(
             names = "--acknowledge",
-            description = "Acknowledge the listed entries. They stay in the ledger, but no longer cause warnings.")
+            description =
+                    "Acknowledge the listed entries. They stay in the ledger, but no longer cause warnings. For DAMAGED, add --topics.")
     private boolean acknowledge;
 
     @Option(
@@ -105,16 +108,37 @@ public final class LedgerCommand implements Callable<Integer> {
                 print(entries);
             }
         }
-        long objects = LedgerSummary.unacknowledged(entries).stream()
-                .filter(entry -> isOwn(entry) && !isSelected(entry))
-                .count();
-        if (acknowledge && objects > 0) {
-            throw new Refused(
-                    "Not acknowledged: " + LedgerSummary.count((int) objects, "")
+        if (acknowledge) {
+            refuseUnselected(LedgerSummary.unacknowledged(entries).stream()
+                    .filter(entry -> isOwn(entry) && !isSelected(entry))
+                    .map(ListedEntry::value)
+                    .toList());
+        }
+        return ExitCode.DONE;
+    }
+
+    private void refuseUnselected(List<LedgerEntry> left) {
+        List<String> damaged = left.stream()
+                .filter(entry -> entry.object() == null)
+                .map(LedgerEntry::topic)
+                .toList();
+        List<String> reasons = new ArrayList<>();
+        if (!damaged.isEmpty()) {
+            reasons.add("Not acknowledged: " + LedgerSummary.count(damaged.size(), "")
+                    + " of damaged records. To let consumers skip those of a topic, name it: "
+                    + connection.suggest(CommandText.of(
+                            "ledger --topics TOPICS --acknowledge",
+                            CommandContext.NONE.withTopic(damaged.getFirst()))));
+        }
+        if (left.size() > damaged.size()) {
+            reasons.add(
+                    "Not acknowledged: " + LedgerSummary.count(left.size() - damaged.size(), "")
                             + " of lost offloaded objects. Restore the objects if you can, for example from their versions, and wait until the check no longer"
                             + " reports DAMAGE_PENDING. Then add --lost-objects. Consumers skip the offsets of an object that is still missing for good.");
         }
-        return ExitCode.DONE;
+        if (!reasons.isEmpty()) {
+            throw new Refused(String.join("\n", reasons));
+        }
     }
 
     private Answer listing(List<ListedEntry> entries) {
@@ -154,9 +178,13 @@ public final class LedgerCommand implements Callable<Integer> {
         return mirror == null || mirror.equals(entry.value().mirror());
     }
 
-    /** Acknowledging a lost object gives up its records, so a routine clean-up must not include it. */
+    /** Acknowledging damage or a lost object lets consumers skip records, so a routine clean-up must include neither. */
     private boolean isSelected(ListedEntry entry) {
-        return isOwn(entry) && (lostObjects || entry.value().object() == null);
+        LedgerEntry value = entry.value();
+        return isOwn(entry)
+                && (value.object() != null
+                        ? lostObjects
+                        : value.kind() != LedgerEntry.Kind.DAMAGED || !topics.isEmpty());
     }
 
     /** This command with the same topics. */

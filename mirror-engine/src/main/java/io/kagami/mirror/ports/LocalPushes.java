@@ -1,10 +1,12 @@
 package io.kagami.mirror.ports;
 
+import io.kagami.log.DamagedRange;
 import io.kagami.log.LogView;
 import io.kagami.mirror.core.copy.CopyBack;
 import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.core.push.PushProgress;
 import io.kagami.mirror.core.push.TargetMemory;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -90,6 +92,20 @@ public interface LocalPushes {
         /** Below this offset, the source has deleted the records and this cluster has followed it. Negative if that is unknown. */
         public long deletedOffset() {
             return Math.min(source.startOffset(), view.startOffset());
+        }
+
+        /** The first loss at which a consumer that begins at this offset would stop. */
+        public Optional<DamagedRange> lossFrom(long offset) {
+            return view.damage().stream()
+                    .filter(range -> !range.isPending() && !range.isAccepted() && range.endOffset() > offset)
+                    .min(Comparator.comparingLong(DamagedRange::affectedOffset));
+        }
+
+        /** The log for a push that continues at this offset. It stops at a loss, which the target's consumers would skip unnoticed. */
+        public LeaderLog upToLoss(long offset) {
+            long limit = lossFrom(offset).map(DamagedRange::affectedOffset).orElse(pushableOffset);
+            return new LeaderLog(
+                    view, highWatermark, lastStableOffset, leaderEpoch, Math.min(limit, pushableOffset), source);
         }
 
         /** The log as a push may read it. */

@@ -805,7 +805,7 @@ public enum StatusCode {
             Remedy.AWAIT_REPAIR),
     DAMAGE_LOST(
             LOSES,
-            "offsets {firstOffset} to {lastOffset} are affected by damage of which no intact copy was found, so consumers fail there",
+            "offsets {firstOffset} to {lastOffset} are affected by damage of which no intact copy was found",
             Remedy.ACKNOWLEDGE_LOSS),
     OFFLOADED_OBJECT_LOST(
             LOSES,

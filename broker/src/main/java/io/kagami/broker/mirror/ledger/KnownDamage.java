@@ -52,7 +52,10 @@ public final class KnownDamage {
                 entry(
                         lost,
                         null,
-                        "the stored batches were damaged and no intact copy was found; consumers fail there, and skip them once this entry is acknowledged"),
+                        "the stored batches were damaged and no intact copy was found; "
+                                + (OwnTopics.holdsState(lost.topic())
+                                        ? "the state that they held, such as group offsets, may have an earlier value again"
+                                        : "consumers and pushes stop there, and skip them once this entry is acknowledged")),
                 lost.range().state() == DamagedRange.State.COPIED);
     }
 

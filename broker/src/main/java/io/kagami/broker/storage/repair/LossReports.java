@@ -5,6 +5,7 @@ import io.kagami.broker.storage.repair.Repairs.Damage;
 import io.kagami.log.DamagedRange;
 import io.kagami.log.DamagedRange.State;
 import io.kagami.protocol.Causes;
+import io.kagami.protocol.platform.Tasks;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -39,9 +40,11 @@ final class LossReports {
         if (recording.contains(replica)) {
             return;
         }
-        CompletableFuture<?> all = allOf(lossesOf(replica, DamagedRange::isUnrecordedLoss)
+        CompletableFuture<?> all = Tasks.all(lossesOf(replica, DamagedRange::isUnrecordedLoss)
                 .map(loss -> ledger.apply(RepairLoop.describe(replica, loss.range(), ""))
-                        .thenCompose(entry -> replica.advanceLoss(loss.range(), State.RECORDED))));
+                        .thenCompose(entry -> replica.advanceLoss(loss.range(), State.RECORDED))
+                        .toCompletableFuture())
+                .toList());
         recording.add(replica);
         all.whenComplete((done, failure) -> {
             recording.remove(replica);
@@ -63,9 +66,12 @@ final class LossReports {
         // An exception must not reach the repair thread, whose schedule it would end.
         accepting = accepting
                 .thenCompose(previous -> unacknowledged.get())
-                .thenCompose(open -> allOf(recorded.stream()
+                .thenCompose(open -> Tasks.all(recorded.stream()
                         .filter(loss -> !open.contains(loss.replica().topicId()))
-                        .map(loss -> loss.replica().advanceLoss(loss.range(), State.ACCEPTED))))
+                        .map(loss -> loss.replica()
+                                .advanceLoss(loss.range(), State.ACCEPTED)
+                                .toCompletableFuture())
+                        .toList()))
                 .exceptionally(failure -> {
                     // The check reports a ledger that cannot be read.
                     LOG.debug("The acknowledged losses are not known: {}", Causes.rootMessage(failure));
@@ -75,10 +81,5 @@ final class LossReports {
 
     private static Stream<Loss> lossesOf(Replica replica, Predicate<DamagedRange> which) {
         return replica.view().damage().stream().filter(which).map(range -> new Loss(replica, range));
-    }
-
-    private static CompletableFuture<Void> allOf(Stream<CompletionStage<?>> stages) {
-        return CompletableFuture.allOf(
-                stages.map(CompletionStage::toCompletableFuture).toArray(CompletableFuture<?>[]::new));
     }
 }

@@ -151,6 +151,11 @@ class ScrubCommandTest extends PartitionScenarios {
             assertThat(world.operator
                             .cli("ledger", "--mirror", "m", "--acknowledge")
                             .exitCode())
+                    .isOne();
+            assertThat(checked(StatusCode.DAMAGE_LOST)).isEqualTo(lost);
+            assertThat(world.operator
+                            .cli("ledger", "--mirror", "m", "--topics", "t0", "--acknowledge")
+                            .exitCode())
                     .isZero();
             world.crash(false);
             world.run(5_000);
@@ -175,7 +180,10 @@ class ScrubCommandTest extends PartitionScenarios {
             assertThat(world.operator.ledger()).extracting(LedgerEntry::mirror).containsExactly("");
             assertThat(message(world.operator.stop("all", Permit.DRY_RUN))).contains(lost.cause());
 
-            assertThat(world.operator.cli("ledger", "--acknowledge").exitCode()).isZero();
+            assertThat(world.operator
+                            .cli("ledger", "--topics", "__consumer_offsets", "--acknowledge")
+                            .exitCode())
+                    .isZero();
             assertThat(message(world.operator.stop("all", Permit.DRY_RUN))).doesNotContain(lost.cause());
         });
     }

@@ -1,6 +1,8 @@
 package io.kagami.mirror.push.leader;
 
+import io.kagami.log.DamagedRange;
 import io.kagami.log.LogView;
+import io.kagami.log.core.Removal.Extent;
 import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.meters.LagMeters;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
@@ -95,7 +97,14 @@ final class PushLag {
         List<Notice> notes = new ArrayList<>(delays);
         long lag =
                 log.map(found -> Math.max(0, found.highWatermark() - confirmed)).orElse(-1L);
-        if (lag > 0 && log.get().lastStableOffset() == confirmed) {
+        Optional<Extent> loss = log.flatMap(found -> found.lossFrom(confirmed)).map(DamagedRange::extent);
+        if (loss.isPresent()) {
+            notes.add(StatusCode.DAMAGE_LOST.of(
+                    "firstOffset",
+                    loss.get().startOffset(),
+                    "lastOffset",
+                    loss.get().lastOffset()));
+        } else if (lag > 0 && log.get().lastStableOffset() == confirmed) {
             notes.add(StatusCode.PUSH_OPEN_TRANSACTION.of("offset", confirmed));
         } else if (lag > 0 && log.get().pushableOffset() <= confirmed) {
             notes.add(StatusCode.WAITING.of(

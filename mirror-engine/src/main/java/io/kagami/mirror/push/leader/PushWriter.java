@@ -187,6 +187,7 @@ final class PushWriter {
                 .pushes()
                 .log(owner.id())
                 .filter(now -> checked.covers(now, from))
+                .map(now -> now.upToLoss(from))
                 .orElse(null);
         if (log == null) {
             stop(null);
@@ -214,7 +215,7 @@ final class PushWriter {
 
     /** On a reader thread. */
     private LeaderLog checkedLog(long from) {
-        LeaderLog log = context.log(owner.id());
+        LeaderLog log = context.log(owner.id()).upToLoss(from);
         if (!checked.covers(log, from) || from >= log.pushableOffset()) {
             throw new Refused(Errors.FENCED_LEADER_EPOCH.code(), "the log has changed since the target was checked");
         }
