@@ -25,12 +25,24 @@ public final class ApiVersionsAnswer {
     private static final short FROM_ZERO_FROM = 4;
 
     private static final int NO_NODE = -1;
+    /** Tools infer the release of a cluster from this feature. */
+    public static final String METADATA_VERSION = "metadata.version";
+
+    /** The levels of Kafka 3.3 and 4.4. */
+    private static final short METADATA_MIN = 7;
+
+    private static final short METADATA_MAX = 33;
+
     /** The features (KIP-584) by name, each with its highest level. */
     public static final SortedMap<String, Short> FEATURES = Collections.unmodifiableSortedMap(new TreeMap<>(Map.of(
             "eligible.leader.replicas.version",
             (short) 1,
             "group.version",
             (short) 1,
+            "kraft.version",
+            (short) 1,
+            METADATA_VERSION,
+            METADATA_MAX,
             "share.version",
             (short) 1,
             "streams.version",
@@ -41,8 +53,8 @@ public final class ApiVersionsAnswer {
     private ApiVersionsAnswer() {}
 
     /**
-     * Of the features those are reported that say how elections, groups and producers work: {@code group.version=1} is the consumer protocol
-     * (KIP-848), {@code transaction.version=2} the newer form of the transaction protocol (KIP-890).
+     * The features say what clients and tools can use: {@code group.version=1} is the consumer protocol (KIP-848), {@code transaction.version=2}
+     * the newer form of the transaction protocol (KIP-890), and {@code kraft.version=1} a quorum whose voters can change (KIP-853).
      *
      * @param version as requested, even one that we do not speak: that is answered with error 35 and the range of this api, which
      *     the codec sends in version 0
@@ -79,18 +91,21 @@ public final class ApiVersionsAnswer {
         if (version >= NAMED_FROM) {
             // Clients keep the features with the highest epoch, and earlier releases have reported fewer with 0.
             answer.setFinalizedFeaturesEpoch(1);
-            FEATURES.forEach((name, level) -> answer.finalizedFeatures()
-                    .add(new FinalizedFeatureKey()
-                            .setName(name)
-                            .setMinVersionLevel(level)
-                            .setMaxVersionLevel(level)));
-        }
-        if (version >= FROM_ZERO_FROM) {
-            FEATURES.forEach((name, level) -> answer.supportedFeatures()
-                    .add(new SupportedFeatureKey()
-                            .setName(name)
-                            .setMinVersion((short) 0)
-                            .setMaxVersion(level)));
+            FEATURES.forEach((name, level) -> {
+                answer.finalizedFeatures()
+                        .add(new FinalizedFeatureKey()
+                                .setName(name)
+                                .setMinVersionLevel(level)
+                                .setMaxVersionLevel(level));
+                short min = name.equals(METADATA_VERSION) ? METADATA_MIN : 0;
+                if (min > 0 || version >= FROM_ZERO_FROM) {
+                    answer.supportedFeatures()
+                            .add(new SupportedFeatureKey()
+                                    .setName(name)
+                                    .setMinVersion(min)
+                                    .setMaxVersion(level));
+                }
+            });
         }
         return answer;
     }

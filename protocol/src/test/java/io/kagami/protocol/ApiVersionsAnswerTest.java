@@ -31,7 +31,14 @@ class ApiVersionsAnswerTest {
         assertThat(answer.apiKeys()).hasSize(PUBLIC);
         assertThat(answer.apiKeys().find((short) 0).minVersion()).isZero();
         assertThat(answer.apiKeys().find((short) 0).maxVersion()).isEqualTo((short) 13);
-        assertThat(answer.supportedFeatures()).hasSize(5);
+        assertThat(answer.supportedFeatures()).hasSize(7);
+        assertThat(answer.finalizedFeatures().find("metadata.version").maxVersionLevel())
+                .isEqualTo((short) 33);
+        assertThat(ApiVersionsAnswer.build((short) 3, request("librdkafka"), "c", 1)
+                        .supportedFeatures())
+                .as("older clients cannot read a range from 0")
+                .singleElement()
+                .matches(feature -> feature.minVersion() > 0);
         assertThat(answer.finalizedFeatures().find("group.version").maxVersionLevel())
                 .isEqualTo((short) 1);
         assertThat(answer.finalizedFeatures().find("transaction.version").maxVersionLevel())

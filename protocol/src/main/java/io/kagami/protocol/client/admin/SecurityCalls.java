@@ -63,16 +63,15 @@ public final class SecurityCalls {
                 .setProducerEpoch((short) -1);
         return Call.of(request, END_TXN_VERSION_MAX, EndTxnResponseData.class, response -> {
             Errors error = Errors.forCode(response.errorCode());
-            Errors failure =
-                    switch (error) {
-                        case TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
-                                INVALID_PRODUCER_ID_MAPPING,
-                                NOT_COORDINATOR,
-                                COORDINATOR_NOT_AVAILABLE,
-                                COORDINATOR_LOAD_IN_PROGRESS,
-                                CONCURRENT_TRANSACTIONS -> Errors.NONE;
-                        default -> error;
-                    };
+            Errors failure = switch (error) {
+                case TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
+                        INVALID_PRODUCER_ID_MAPPING,
+                        NOT_COORDINATOR,
+                        COORDINATOR_NOT_AVAILABLE,
+                        COORDINATOR_LOAD_IN_PROGRESS,
+                        CONCURRENT_TRANSACTIONS -> Errors.NONE;
+                default -> error;
+            };
             return Result.of(failure.code(), null, () -> error != Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
         });
     }
@@ -148,8 +147,10 @@ public final class SecurityCalls {
                 response -> inOrder(
                         acls.size(),
                         response.filterResults(),
-                        row -> Result.of(row.errorCode(), row.errorMessage(), () -> !row.matchingAcls()
-                                .isEmpty())));
+                        row -> Result.of(
+                                row.errorCode(),
+                                row.errorMessage(),
+                                () -> !row.matchingAcls().isEmpty())));
     }
 
     private static <R, V> List<Result<V>> inOrder(int requested, List<R> rows, Function<R, Result<V>> read) {
@@ -167,7 +168,8 @@ public final class SecurityCalls {
                 request,
                 ApiVersionsResponseData.class,
                 response -> Result.of(response.errorCode(), null, () -> {
-                    FinalizedFeatureKey metadata = response.finalizedFeatures().find("metadata.version");
+                    FinalizedFeatureKey metadata =
+                            response.finalizedFeatures().find(ApiVersionsAnswer.METADATA_VERSION);
                     return ApiVersionsAnswer.namesKagami(response)
                             || (metadata != null && metadata.maxVersionLevel() >= CIDR_METADATA_VERSION);
                 }));
