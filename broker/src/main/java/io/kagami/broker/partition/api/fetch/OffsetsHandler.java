@@ -14,6 +14,7 @@ import io.kagami.log.LogView.TimestampOffset;
 import io.kagami.log.NotLocalException;
 import io.kagami.log.StaleViewException;
 import io.kagami.log.StorageFault;
+import io.kagami.log.clean.core.SegmentFacts;
 import io.kagami.mirror.core.configs.Offloading;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.records.MalformedRecords;
@@ -229,12 +230,16 @@ public final class OffsetsHandler {
                 .orElseGet(() -> offset(wanted, UNKNOWN, UNKNOWN, UNKNOWN));
     }
 
+    /** As in Kafka, only whole segments count, and never the active one, although the bucket can have more. */
     private ListOffsetsPartitionResponse tiered(ListOffsetsPartition wanted, Partition partition, LogView view) {
         ClusterImage image = partitions.image();
         long offloadedEnd = image.bucket()
                 .head(new PartitionId(partition.topicId(), partition.partition()))
                 .offloadedEnd();
-        long end = Math.max(view.localStartOffset(), Math.min(offloadedEnd, view.endOffset()));
+        long end = view.facts().stream()
+                .mapToLong(SegmentFacts::baseOffset)
+                .filter(base -> base <= offloadedEnd)
+                .reduce(view.localStartOffset(), Math::max);
         if (end > view.startOffset()) {
             return withEpoch(wanted, partition, view, wanted.timestamp() == LATEST_TIERED ? end - 1 : end);
         }
