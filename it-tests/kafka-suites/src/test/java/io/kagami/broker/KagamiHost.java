@@ -18,6 +18,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import org.apache.kafka.common.security.oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler;
 import org.apache.kafka.common.utils.Utils;
 
 /** The {@link Host} of Kagami. It is in this package to give a node its first SCRAM users. */
@@ -44,6 +45,8 @@ public final class KagamiHost {
         keys.computeIfPresent("metadata.log.dir", (key, directory) -> directory + "/cluster_metadata");
         keys.put("metrics.listener", "");
         keys.putIfAbsent("log.disk.min.free.bytes", "0");
+        replaceRemoteStorage(keys, given);
+        acceptUnsignedTokens(keys);
         if (keys.stringPropertyNames().stream()
                 .anyMatch(key -> key.endsWith("principal.builder.class") || key.endsWith("callback.handler.class"))) {
             keys.put("sasl.plugin.path", System.getProperty(Nodes.PLUGINS));
@@ -63,6 +66,26 @@ public final class KagamiHost {
             }
         };
     }
+
+    /** A directory that the cluster shares stands in for the test's remote storage plug-in. */
+    private static void replaceRemoteStorage(Properties keys, Path given) throws IOException {
+        if (keys.remove("remote.log.storage.manager.class.name") != null) {
+            Path bucket = Files.createDirectories(given.resolveSibling("bucket-" + keys.getProperty("cluster.id")));
+            keys.put("bucket.url", "file:" + bucket);
+            keys.put("bucket.interval.ms", "1000");
+        }
+    }
+
+    /** Kafka accepts them by default, and Kagami only through a plug-in. */
+    private static void acceptUnsignedTokens(Properties keys) {
+        if (keys.getProperty("sasl.enabled.mechanisms", "").contains("OAUTHBEARER")) {
+            keys.put(
+                    "listener.name.sasl_ssl.oauthbearer.sasl.server.callback.handler.class",
+                    UnsignedTokens.class.getName());
+        }
+    }
+
+    public static final class UnsignedTokens extends OAuthBearerUnsecuredValidatorCallbackHandler {}
 
     /** Kafka ignores the others, and Kagami takes them for typing errors. */
     private static boolean isBrokerKey(String key) {

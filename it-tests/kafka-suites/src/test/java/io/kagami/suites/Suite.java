@@ -22,7 +22,7 @@ record Suite(String name, String release, List<Listed> classes) {
     enum Cause {
         /** It fails on the control too, so it does not count. */
         KAFKA,
-        /** It reads an object of Kafka's server, or sends a request that only Kafka's nodes send each other, so it does not count. */
+        /** It reads an object of Kafka's server, sends a request that only Kafka's nodes send each other, or needs an older feature level, so it does not count. */
         INSIDE,
         /** It compares the text of a message, or the order of a list. */
         WORDING,

@@ -31,6 +31,7 @@ import net.bytebuddy.implementation.StubMethod;
 import net.bytebuddy.implementation.bind.annotation.SuperCall;
 import net.bytebuddy.matcher.ElementMatcher;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.server.common.MetadataVersion;
 import org.junit.jupiter.api.Assumptions;
 
 /** All that is changed in Kafka's classes, both for Kagami and for the control. */
@@ -69,6 +70,10 @@ public final class Patches {
         patches.change(
                 "org.apache.kafka.common.message.ApiMessageType",
                 type -> type.visit(Advice.to(ReleasedVersions.class).on(named("highestSupportedVersion"))));
+        patches.change(
+                "org.apache.kafka.common.test.api.ClusterConfig",
+                type -> type.visit(Advice.to(ReleasedMetadata.class)
+                        .on(named("metadataVersion").and(takesNoArguments()))));
         if (!Release.IS_LATEST) {
             patches.change(
                     "kafka.utils.TestInfoUtils$",
@@ -97,6 +102,18 @@ public final class Patches {
         @SuppressWarnings("UnusedVariable") // The assignment is inlined into the patched method.
         static void enter(@Advice.Argument(value = 0, readOnly = false) boolean unstable) {
             unstable = false;
+        }
+    }
+
+    /** The tests would expect a metadata version that no released broker reports. */
+    static final class ReleasedMetadata {
+        private ReleasedMetadata() {}
+
+        @Advice.OnMethodExit
+        static void exit(@Advice.Return(readOnly = false) MetadataVersion version) {
+            if (!version.isProduction()) {
+                version = MetadataVersion.LATEST_PRODUCTION;
+            }
         }
     }
 
