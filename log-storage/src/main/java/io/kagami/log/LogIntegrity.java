@@ -83,8 +83,7 @@ public final class LogIntegrity {
                         .damageIn(hole.startOffset(), hole.endOffset())
                         .isEmpty());
         if (!exam.isIntact() || unknownPlaceholders) {
-            exam.segment().integrity().suspect(true);
-            onSuspect();
+            suspect(exam.segment());
             return;
         }
         exam.segment()
@@ -114,7 +113,11 @@ public final class LogIntegrity {
 
     void suspect(long offset) {
         SegmentList segments = log.view().segments();
-        segments.get(segments.floor(offset)).integrity().suspect(true);
+        suspect(segments.get(segments.floor(offset)));
+    }
+
+    void suspect(Segment segment) {
+        segment.integrity().suspect(true);
         onSuspect();
     }
 

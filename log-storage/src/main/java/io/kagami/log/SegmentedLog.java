@@ -13,6 +13,7 @@ import io.kagami.log.core.BatchWalker;
 import io.kagami.log.core.ControlRecord;
 import io.kagami.log.core.EpochHistory;
 import io.kagami.log.core.Pause;
+import io.kagami.log.core.Placeholders;
 import io.kagami.log.core.ProducerCheck;
 import io.kagami.log.core.ProducerEntry;
 import io.kagami.log.core.ProducerEntry.Batch;
@@ -484,6 +485,10 @@ final class SegmentedLog implements PartitionLog {
         for (int at = from; at < to; ) {
             int size = BatchHeader.sizeInBytes(batches, at);
             active.learn(batches, at, position);
+            if (Placeholders.is(batches, at)) {
+                // Recent batches are served unverified, so consumers would skip this loss until a scrub has found it.
+                integrity.suspect(active);
+            }
             epochs = epochs.assign(BatchHeader.leaderEpoch(batches, at), BatchHeader.baseOffset(batches, at));
             Aborted aborted = producers.onBatch(batches, at, ControlRecord.of(batches, at));
             if (aborted != null) {

@@ -10,6 +10,7 @@ import io.kagami.log.clean.Keyed;
 import io.kagami.log.clean.Pace;
 import io.kagami.log.clean.PlainRewriter;
 import io.kagami.log.core.BatchHeader;
+import io.kagami.log.core.Placeholders;
 import io.kagami.log.disk.DiskFile;
 import io.kagami.log.disk.FileDisk;
 import io.kagami.log.repair.Donor;
@@ -280,6 +281,20 @@ class LogRepairTest {
         assertThat(damaged.view().damage())
                 .filteredOn(DamagedRange::isUnrecordedLoss)
                 .hasSize(copyExists ? 0 : 1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void placeholdersThatWereJustCopiedAreNotServedUnreported(boolean copyExists) throws Exception {
+        RepairedLog follower = replica(PLAIN, 0);
+        follower.log().truncateTo(19);
+        follower.log().appendMirrored(Placeholders.range(19, 20, 0));
+        assertThatThrownBy(() -> offsets(follower)).isInstanceOf(StorageFault.class);
+        assertThat(follower.directory().damagedLogs()).containsExactly(follower.log());
+
+        follower.repair(copyExists ? new Donor[] {replica(PLAIN, 0)} : new Donor[0]);
+        assertThat(offsets(follower)).hasSize(copyExists ? 20 : 19);
+        assertThat(follower.view().damage()).hasSize(copyExists ? 0 : 1).allMatch(DamagedRange::isUnrecordedLoss);
     }
 
     @Test
