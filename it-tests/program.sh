@@ -1,7 +1,7 @@
 # shellcheck shell=sh disable=SC2034
 # Sourced by bench and soak. Builds the distribution and the test classes, and sets root, java and classpath.
 #
-# JAVA_HOME          the Java for all processes (else java on PATH); 17 or later
+# JAVA_HOME          the Java for all processes (else java on PATH); 25 or later
 # MVN_OPTS           further options for Maven, such as -o
 # PROGRAM_CLASSPATH  the class path of an existing build, which is then used as it is
 root=$(CDPATH= cd -P "$(dirname "$0")/.." && pwd)

@@ -121,7 +121,7 @@ final class Episodes implements AutoCloseable {
         String deleted = topics.change(sites.kafka.admin(), sites.onKafka);
         Topics.delete(sites.kafka.admin(), deleted);
         faults.strike();
-        commands.mirrors("failover", "--topics", deleted, "--covered-offsets");
+        commands.mirrors("failover", "--topics", deleted);
         faults.heal();
         Topics.delete(sites.nodes.admin(), deleted);
     }

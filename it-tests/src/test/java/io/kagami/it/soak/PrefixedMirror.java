@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.it.soak.Checker.Seen;
 import io.kagami.it.support.Checkout;
 import io.kagami.it.support.Eventually;
+import io.kagami.it.support.security.TestAcls;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -19,15 +20,8 @@ final class PrefixedMirror implements AutoCloseable {
     private static final String PREFIX = "eu.";
     private static final Role GROUP = Role.BILLING;
 
-    static final Map<String, String> SETTINGS = Map.of(
-            "topics.prefix",
-            PREFIX,
-            "topics.include",
-            GROUP.topic,
-            "failover.mode",
-            "covered",
-            "groups.sync.interval.ms",
-            "5000");
+    static final Map<String, String> SETTINGS =
+            Map.of("topics.prefix", PREFIX, "topics.include", GROUP.topic, "failover.mode", "covered");
 
     private final Sites sites;
     private final Commands commands;
@@ -50,6 +44,8 @@ final class PrefixedMirror implements AutoCloseable {
         Path file = sites.onSecond.with(SETTINGS).write(Checkout.scratch());
         commands.run("mirrors plan", NAME, "--mirror-config", file);
         commands.run("mirrors create", NAME, "--mirror-config", file);
+        // Production's wildcard opens no topic of another source.
+        TestAcls.create(sites.nodes.admin(), "ALLOW app READ TOPIC " + PREFIX + GROUP.topic);
         applications.awaitProgress();
     }
 

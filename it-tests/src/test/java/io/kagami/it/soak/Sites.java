@@ -36,21 +36,12 @@ import org.apache.kafka.common.config.ConfigResource;
 final class Sites implements AutoCloseable {
     /** The settings that differ from the defaults, besides addresses and security. */
     static final Map<String, String> NODE_SETTINGS = Map.of(
-            "default.replication.factor", "3",
-            "min.insync.replicas", "2",
             "remote.log.storage.system.enable", "true",
             "log.local.retention.ms", "10000",
             "bucket.history.ms", "600000");
 
     static final Map<String, String> MIRROR_SETTINGS = Map.of(
-            "topics.include",
-            ".*",
-            "topics.exclude",
-            "__.*," + Role.DEPOT.topic,
-            "topics.offload",
-            Role.TRACKER.topic,
-            "failover.mode",
-            "consistent");
+            "topics.include", ".*", "topics.exclude", "__.*," + Role.DEPOT.topic, "topics.offload", Role.TRACKER.topic);
 
     private static final String LISTENER = "SASL_SSL";
     private static final String APPLICATION_WRITES = "ALLOW app WRITE TOPIC *";
