@@ -42,8 +42,17 @@ final class Move {
             String from = sites.onKafka.address();
             String fromConfig = sites.asKagami.write(sites.kafka.dir()).toString();
             String to = sites.onSecond.address();
-            try (RunningMove copy =
-                    start("--from", from, "--from-config", fromConfig, "--to", to, "--topics", GROUP.topic, "--yes")) {
+            try (RunningMove copy = start(
+                    "--from",
+                    from,
+                    "--from-config",
+                    fromConfig,
+                    "--to",
+                    to,
+                    "--topics",
+                    GROUP.topic,
+                    "--no-acls",
+                    "--yes")) {
                 copy.awaitExit(CAUGHT_UP, "CAUGHT_UP");
             }
             try (RunningMove killed = finishing()) {
