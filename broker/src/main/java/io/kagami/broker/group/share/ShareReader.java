@@ -151,7 +151,7 @@ public final class ShareReader {
             LogFetch whole = all.below(offset + Math.min(limits.records(), BATCHES_MAX));
             Fetched found = reads.fetch(
                     partition, view, whole.below(offset + into.left()).within(bytesMax, atLeastOne), whole);
-            if (found.slice().isEmpty() && atLeastOne) {
+            if (found.slice().isEmpty()) {
                 // This read crosses a gap that is longer than the first one's range.
                 found = reads.fetch(partition, view, all.within(1, true), all.within(1, true));
             }
@@ -159,7 +159,7 @@ public final class ShareReader {
                 return null;
             }
             try (LogSlice slice = found.slice().get()) {
-                if (!quota.test(slice.sizeInBytes())) {
+                if ((!atLeastOne && slice.sizeInBytes() > bytesMax) || !quota.test(slice.sizeInBytes())) {
                     return null;
                 }
                 reads.onSent();

@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.stream.LongStream;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.common.TopicPartition;
@@ -38,6 +39,7 @@ public final class ShareMember {
     private TopicPartition partition;
     private int leader;
     private int sessionEpoch;
+    private int bytesMax = Integer.MAX_VALUE;
 
     public ShareMember(Client client, String group, String memberId) {
         this.client = client;
@@ -66,28 +68,51 @@ public final class ShareMember {
         return response;
     }
 
+    public void limitResponsesTo(int bytes) {
+        bytesMax = bytes;
+    }
+
     /** Begins a new session, in which the member keeps the locks that it has. */
     public List<Delivery> fetch(TopicPartition from, int recordsMax, boolean strict, int waitMs) {
-        partition = from;
-        leader = client.leader(from);
-        sessionEpoch = 1;
-        var topic = new ShareFetchRequestData.FetchTopic().setTopicId(client.topicId(from.topic()));
-        topic.partitions().add(new ShareFetchRequestData.FetchPartition().setPartitionIndex(from.partition()));
+        sessionEpoch = 0;
+        return fetchInSession(List.of(from), recordsMax, strict, waitMs).getOrDefault(from.partition(), List.of());
+    }
+
+    /**
+     * Continues the session. The next acknowledgements are for the last partition that has delivered.
+     *
+     * @param from of one topic and one leader
+     */
+    public Map<Integer, List<Delivery>> fetchInSession(
+            List<TopicPartition> from, int recordsMax, boolean strict, int waitMs) {
+        partition = from.getFirst();
+        leader = client.leader(partition);
+        var topic = new ShareFetchRequestData.FetchTopic().setTopicId(client.topicId(partition.topic()));
+        from.forEach(each ->
+                topic.partitions().add(new ShareFetchRequestData.FetchPartition().setPartitionIndex(each.partition())));
         var request = new ShareFetchRequestData()
                 .setGroupId(group)
                 .setMemberId(memberId)
+                .setShareSessionEpoch(sessionEpoch++)
                 .setMaxWaitMs(waitMs)
                 .setMinBytes(1)
+                .setMaxBytes(bytesMax)
                 .setMaxRecords(recordsMax)
                 .setBatchSize(recordsMax)
                 .setShareAcquireMode(strict ? RECORD_LIMIT : 0);
         request.topics().add(topic);
         var response = client.send(leader, request, ShareFetchResponseData.class);
         RequestFailed.check(response.errorCode(), group);
-        return response.responses().stream()
-                .flatMap(each -> each.partitions().stream())
-                .flatMap(data -> deliveries(data).stream())
-                .toList();
+        Map<Integer, List<Delivery>> found = new TreeMap<>();
+        response.responses()
+                .forEach(each -> each.partitions().forEach(data -> {
+                    List<Delivery> deliveries = deliveries(data);
+                    if (!deliveries.isEmpty()) {
+                        partition = new TopicPartition(partition.topic(), data.partitionIndex());
+                        found.put(data.partitionIndex(), deliveries);
+                    }
+                }));
+        return found;
     }
 
     private List<Delivery> deliveries(ShareFetchResponseData.PartitionData data) {

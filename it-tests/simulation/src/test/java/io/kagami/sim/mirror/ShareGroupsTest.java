@@ -140,6 +140,53 @@ class ShareGroupsTest {
         });
     }
 
+    /** Fails over a topic whose two partitions have as many records, and joins it at its start. */
+    private List<TopicPartition> joinTwoPartitions(int records) {
+        world.source
+                .create("two", 2)
+                .partitions
+                .forEach(log -> IntStream.range(0, records).forEach(i -> log.appendBatch(1, 10)));
+        world.await("the topic", () -> world.topic("two") != null);
+        world.awaitEqual();
+        failOver();
+        member.configure(Map.of("share.auto.offset.reset", "earliest"));
+        world.await("the assignment", () -> member.join("two"));
+        return List.of(new TopicPartition("two", 0), new TopicPartition("two", 1));
+    }
+
+    @Test
+    void partitionsTakeTurnsAlthoughEachFetchIsFollowedByAnAcknowledgement() {
+        simulateWhole(() -> {
+            List<TopicPartition> both = joinTwoPartitions(10);
+            List<Integer> turns = new ArrayList<>();
+            while (turns.size() < 6) {
+                member.fetchInSession(both, 1, true, 2_000).forEach((partition, deliveries) -> {
+                    turns.add(partition);
+                    assertThat(member.acknowledge(
+                                    new TreeMap<>(Map.of(deliveries.getFirst().offset(), AcknowledgeType.ACCEPT)),
+                                    false))
+                            .isEqualTo(Errors.NONE);
+                });
+            }
+            assertThat(turns.subList(4, 6)).containsExactlyInAnyOrder(0, 1);
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1000, 2", "100, 1"})
+    void everyPartitionThatFitsIntoAResponseCrossesTheOffsetGap(int bytesMax, int partitions) {
+        simulateWhole(() -> {
+            List<TopicPartition> both = joinTwoPartitions(1);
+            for (int delivered = 0; delivered < both.size(); ) {
+                delivered += member.fetchInSession(both, 500, false, 2_000).size();
+            }
+            both.forEach(partition -> world.applications.produce("two", partition.partition()));
+
+            member.limitResponsesTo(bytesMax);
+            assertThat(member.fetchInSession(both, 500, false, 2_000)).hasSize(partitions);
+        });
+    }
+
     @Test
     void aSourceThatDoesNotServeAcknowledgementsStillGivesStartOffsets() {
         simulateWhole(() -> {

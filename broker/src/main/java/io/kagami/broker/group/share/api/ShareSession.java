@@ -28,6 +28,7 @@ final class ShareSession {
     private final Map<PartitionId, Boolean> partitions = new LinkedHashMap<>();
 
     private int epoch = 1;
+    private int turn;
     private volatile boolean closed;
 
     ShareSession(Key key, Session connection, LedShareGroup group, CoordinatorMemory.Share memory) {
@@ -78,10 +79,14 @@ final class ShareSession {
         return BYTES + 2L * key.groupId().length();
     }
 
-    /** Each epoch begins with another partition, so that none starves. */
+    /** After each delivery, another partition comes first, so that none starves. Epochs would skip some for ever, because acknowledgements count too. */
+    synchronized void onDelivery() {
+        turn++;
+    }
+
     synchronized List<PartitionId> partitions() {
         List<PartitionId> all = new ArrayList<>(partitions.keySet());
-        Collections.rotate(all, -epoch);
+        Collections.rotate(all, -turn);
         return all;
     }
 

@@ -139,6 +139,9 @@ final class WaitingShareFetch {
                     fail(key, readers.get(key), miss);
                 }
             });
+            if (records > 0) {
+                session.onDelivery();
+            }
             if (!withheld) {
                 reads.onSent();
                 reads.readAhead();
