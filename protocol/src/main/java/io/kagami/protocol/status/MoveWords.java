@@ -107,7 +107,7 @@ final class MoveWords {
             case NOT_DRAINED -> "the source was not confirmed to be idle: {reason}";
             case DRAIN_NOT_MIRRORING -> "the partition is not being copied< ({detail})>";
             case DAMAGE_LOST ->
-                "offsets {firstOffset} to {lastOffset} are damaged in the buffer, and the source has no intact copy. Copy the topic again with --start-over";
+                "offsets {firstOffset} to {lastOffset} are damaged in the buffer, and the source has no intact copy";
             case NOT_ON_BUFFER -> "the buffer no longer has the topic's first records";
 
             case PUSH_OF_READ_ONLY -> "the topic is not ready to be copied to the target";
