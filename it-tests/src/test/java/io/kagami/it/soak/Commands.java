@@ -8,6 +8,7 @@ import io.kagami.it.support.Checkout;
 import io.kagami.it.support.Cli;
 import io.kagami.it.support.Eventually;
 import io.kagami.it.support.security.ClientProperties;
+import io.kagami.protocol.status.StatusCode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -76,6 +77,25 @@ final class Commands {
 
     Json mirrors(String command, Object... arguments) {
         return json("mirrors " + command + " " + MIRROR, arguments);
+    }
+
+    /** Repeats the command while it waits for silence, because applications that restart so often look like a periodic job. */
+    void push(Object... arguments) {
+        Eventually.within(PATIENCE)
+                .pollInSameThread()
+                .pollInterval(Duration.ofSeconds(3))
+                .until(() -> {
+                    Cli.Result result = attempt("mirrors push " + MIRROR + " --json", arguments);
+                    boolean waits = Json.of(result).items("topics").stream()
+                            .flatMap(topic -> topic.items("causes").stream())
+                            .anyMatch(cause -> cause.text("code").equals(StatusCode.PUSH_SLOW_WRITERS.name()));
+                    if (waits) {
+                        findings.count("pushesBeforeSilence", 1);
+                    } else {
+                        result.ok();
+                    }
+                    return !waits;
+                });
     }
 
     /** Waits until the cluster is a standby. */

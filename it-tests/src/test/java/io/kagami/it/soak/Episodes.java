@@ -244,7 +244,7 @@ final class Episodes implements AutoCloseable {
 
     private void failBack(Object... pushOptions) {
         faults.strike();
-        commands.mirrors("push", pushOptions);
+        commands.push(pushOptions);
         sites.allowWritesOnKafka(false);
         faults.heal();
         commands.awaitPushed(ends(sites.onKagami));
