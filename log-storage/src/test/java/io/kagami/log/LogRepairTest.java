@@ -287,13 +287,14 @@ class LogRepairTest {
     @ValueSource(booleans = {true, false})
     void placeholdersThatWereJustCopiedAreNotServedUnreported(boolean copyExists) throws Exception {
         RepairedLog follower = replica(PLAIN, 0);
-        follower.log().truncateTo(19);
-        follower.log().appendMirrored(Placeholders.range(19, 20, 0));
+        RepairedLog other = replica(PLAIN, 0);
+        append(other, 1, 0);
+        follower.log().appendMirrored(Placeholders.range(20, 21, 0));
         assertThatThrownBy(() -> offsets(follower)).isInstanceOf(StorageFault.class);
         assertThat(follower.directory().damagedLogs()).containsExactly(follower.log());
 
-        follower.repair(copyExists ? new Donor[] {replica(PLAIN, 0)} : new Donor[0]);
-        assertThat(offsets(follower)).hasSize(copyExists ? 20 : 19);
+        follower.repair(copyExists ? new Donor[] {other} : new Donor[0]);
+        assertThat(offsets(follower)).hasSize(copyExists ? 21 : 20);
         assertThat(follower.view().damage()).hasSize(copyExists ? 0 : 1).allMatch(DamagedRange::isUnrecordedLoss);
     }
 
