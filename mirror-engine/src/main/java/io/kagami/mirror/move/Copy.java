@@ -222,6 +222,14 @@ final class Copy {
                     move.lose(Findings.of(name, note));
                 }
             }
+            topic.delays().stream()
+                    .filter(note -> note.is(StatusCode.DAMAGE_LOST))
+                    .findFirst()
+                    .ifPresent(note -> {
+                        // From here on, the stored loss holds the finish instead of the copy.
+                        move.lose(Findings.of(name, note));
+                        move.relay().acknowledgeDamage(name);
+                    });
         });
         return failures.stream().distinct().toList();
     }

@@ -89,7 +89,7 @@ final class Findings {
     }
 
     private static Fix fix(Notice notice) {
-        if (isOfTarget(notice) || isOfSource(notice) || notice.is(StatusCode.DAMAGE_LOST)) {
+        if (isOfTarget(notice) || isOfSource(notice)) {
             return Fix.SAVE_AND_START_OVER;
         } else if (OF_COPY.stream().anyMatch(notice::is)) {
             return Fix.START_OVER;

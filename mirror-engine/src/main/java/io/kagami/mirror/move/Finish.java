@@ -186,6 +186,7 @@ final class Finish {
     static List<Finding> gaps(StoredMove stored, List<String> topics) {
         return stored.losses(topics).stream()
                 .filter(loss -> loss.is(StatusCode.COMPACTION_GAP)
+                        || loss.is(StatusCode.DAMAGE_LOST)
                         || (loss.is(StatusCode.RETENTION_GAP) && !StreamsTopics.isRepartition(loss.topic())))
                 .map(loss -> new Finding(
                         loss.code(), loss.topic(), loss.text() + ". The topic can finish nevertheless", Fix.FORCE))

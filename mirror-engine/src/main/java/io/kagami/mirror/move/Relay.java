@@ -4,12 +4,15 @@ import io.kagami.mirror.core.ByteRate;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.protocol.Causes;
+import io.kagami.protocol.MirrorMessages.AcknowledgeMirrorLedgerRequest;
+import io.kagami.protocol.MirrorMessages.AcknowledgeMirrorLedgerResponse;
 import io.kagami.protocol.MirrorMessages.AlterClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.ApplyClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.ApplyClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.Body;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
+import io.kagami.protocol.MirrorMessages.LedgerEntryState;
 import io.kagami.protocol.MirrorMessages.MirrorDefinition;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorDiff;
@@ -22,6 +25,7 @@ import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerResponse;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.client.blocking.Refused;
 import io.kagami.protocol.client.blocking.Wire;
+import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.ledger.LedgerJson;
 import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.CommandText;
@@ -35,6 +39,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -339,16 +344,44 @@ final class Relay {
     /** That of each topic's last handover. */
     Map<String, Receipt> receipts() {
         Map<String, Receipt> last = new HashMap<>();
+        readLedger(
+                true,
+                TARGET,
+                page -> page.texts().stream()
+                        .map(LedgerJson::readReceipt)
+                        .forEach(receipt -> last.put(receipt.topic(), receipt)));
+        return last;
+    }
+
+    /** Lets the push continue after records of which the source has no intact copy either. */
+    void acknowledgeDamage(String topic) {
+        readLedger(false, SOURCE, page -> {
+            for (int i = 0; i < page.texts().size(); i++) {
+                LedgerEntry entry = LedgerJson.readEntry(page.texts().get(i));
+                LedgerEntryState state = page.states().get(i);
+                if (entry.kind() == LedgerEntry.Kind.DAMAGED
+                        && entry.topic().equals(topic)
+                        && state.acknowledgedAtMs() < 0) {
+                    var response = call(
+                            PrivateApi.ACKNOWLEDGE_MIRROR_LEDGER,
+                            new AcknowledgeMirrorLedgerRequest(entry.mirror(), List.of(state.id())),
+                            AcknowledgeMirrorLedgerResponse.class);
+                    check(response.errorCode(), response.errorMessage());
+                }
+            }
+        });
+    }
+
+    private void readLedger(boolean receipts, String mirror, Consumer<ReadMirrorLedgerResponse> pages) {
         for (long offset = 0; offset >= 0; ) {
             var page = call(
                     PrivateApi.READ_MIRROR_LEDGER,
-                    new ReadMirrorLedgerRequest(true, TARGET, List.of(), offset),
+                    new ReadMirrorLedgerRequest(receipts, mirror, List.of(), offset),
                     ReadMirrorLedgerResponse.class);
             check(page.errorCode(), page.errorMessage());
-            page.texts().stream().map(LedgerJson::readReceipt).forEach(receipt -> last.put(receipt.topic(), receipt));
+            pages.accept(page);
             offset = page.nextOffset();
         }
-        return last;
     }
 
     private MirrorResponse send(

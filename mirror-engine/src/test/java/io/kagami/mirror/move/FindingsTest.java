@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.protocol.move.Finding;
-import io.kagami.protocol.move.Finding.Fix;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.Remedy;
 import io.kagami.protocol.status.StatusCode;
@@ -37,13 +36,6 @@ class FindingsTest {
         assertThat(outer.text()).endsWith(inner.text());
         assertThat(Findings.of("t", new Notice(outer.code(), outer.values())).text())
                 .isEqualTo("the topic has not finished: the groups push still have members on the source");
-    }
-
-    @Test
-    void aLossInTheBufferOffersANewCopy() {
-        assertThat(Findings.of("t", StatusCode.DAMAGE_LOST.of("firstOffset", 1, "lastOffset", 2))
-                        .fix())
-                .isEqualTo(Fix.SAVE_AND_START_OVER);
     }
 
     @Test

@@ -106,8 +106,7 @@ final class MoveWords {
             case DRAIN_CANCELLED -> "the finish was cancelled";
             case NOT_DRAINED -> "the source was not confirmed to be idle: {reason}";
             case DRAIN_NOT_MIRRORING -> "the partition is not being copied< ({detail})>";
-            case DAMAGE_LOST ->
-                "offsets {firstOffset} to {lastOffset} are damaged in the buffer, and the source has no intact copy";
+            case DAMAGE_LOST -> "records were lost to damage on a disk, and neither cluster has an intact copy";
             case NOT_ON_BUFFER -> "the buffer no longer has the topic's first records";
 
             case PUSH_OF_READ_ONLY -> "the topic is not ready to be copied to the target";

@@ -11,6 +11,7 @@ import static io.kagami.sim.move.MoveWorld.simulate;
 import static io.kagami.sim.move.MoveWorld.warnings;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.log.core.Placeholders;
 import io.kagami.protocol.move.MoveView.Event;
 import io.kagami.protocol.move.Outcome;
 import io.kagami.protocol.move.Outcome.State;
@@ -24,6 +25,7 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.junit.jupiter.api.Test;
 
 /** Whole commands of a move. {@link MoveAudit} compares the clusters after each, so a scenario asserts only the decision. */
@@ -301,6 +303,25 @@ class MoveTest {
             assertThat(errors(world.run(FINISH, FORCE))).containsExactly("RETENTION_GAP");
             assertThat(errors(world.run(FINISH))).containsExactly("RETENTION_GAP");
             assertThat(warnings(finished(world.run(FINISH, FORCE)))).contains("RETENTION_GAP");
+        });
+    }
+
+    /** The source is a Kagami cluster that has lost records. */
+    @Test
+    void theCopyPassesDamageOfTheSourceAndTheFinishRequiresItsAcceptance() {
+        simulate(world -> {
+            copied(world);
+            for (SourceLog log : world.old.logs(TOPIC)) {
+                for (int loss = 0; loss < 2; loss++) {
+                    log.put(MemoryRecords.readableRecords(Placeholders.range(log.end, log.end + 3, log.epoch)));
+                    world.old.produce(log, 2);
+                }
+            }
+
+            assertThat(errors(world.run(FINISH, FORCE))).containsExactly("DAMAGE_LOST");
+            assertThat(errors(world.run(FINISH))).containsExactly("DAMAGE_LOST");
+            assertThat(warnings(finished(world.run(FINISH, FORCE)))).contains("DAMAGE_LOST");
+            assertThat(world.next.log(TOPIC, 0).end).isEqualTo(world.old.log(TOPIC, 0).end);
         });
     }
 
