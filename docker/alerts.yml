@@ -385,7 +385,7 @@ groups:
           severity: critical
         annotations:
           summary: "Offsets {{ $labels.first_offset }} to {{ $labels.last_offset }} of {{ $labels.topic }}-{{ $labels.partition }} were damaged, and no intact copy was found. Consumers on Kagami cannot get those records."
-          remedy: "Review the loss with `kagami ledger`, and tell the topic's owners. Then run `kagami ledger --topics=TOPIC --acknowledge`."
+          remedy: "Review the loss with `kagami ledger --damaged`, and tell the topic's owners. Then run `kagami ledger --topics=TOPIC --damaged --acknowledge`."
 
       - alert: KagamiFileDamaged
         expr: kagami_damaged_files > 0

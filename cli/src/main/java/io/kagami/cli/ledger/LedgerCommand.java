@@ -13,7 +13,6 @@ import io.kagami.cli.wire.ListedEntry;
 import io.kagami.protocol.client.blocking.Refused;
 import io.kagami.protocol.client.blocking.Wire;
 import io.kagami.protocol.ledger.LedgerEntry;
-import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.status.CommandText;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,10 +52,13 @@ public final class LedgerCommand implements Callable<Integer> {
             description = "Topic names or regexes, comma-separated (default: all).")
     private List<String> topics = new ArrayList<>();
 
+    @Option(names = "--damaged", description = "Only entries of damaged records.")
+    private boolean damaged;
+
     @Option(
             names = "--acknowledge",
             description =
-                    "Acknowledge the listed entries. They stay in the ledger, but no longer cause warnings. For DAMAGED, add --topics.")
+                    "Acknowledge the listed entries. They stay in the ledger, but no longer cause warnings. With --damaged, consumers skip the lost records.")
     private boolean acknowledge;
 
     @Option(
@@ -98,6 +100,7 @@ public final class LedgerCommand implements Callable<Integer> {
             if (entries.isEmpty() && mirror != null) {
                 ReceiptAction.requireKnown(wire, ledger, mirror);
             }
+            entries.removeIf(entry -> damaged && entry.value().kind() != LedgerEntry.Kind.DAMAGED);
             new ImportedFiles(wire).relocate(entries, screen::printError);
             if (screen.live() && !json && !verbose) {
                 Answer answer = acknowledge ? acknowledgement(ledger, entries) : listing(entries);
@@ -118,21 +121,16 @@ public final class LedgerCommand implements Callable<Integer> {
     }
 
     private void refuseUnselected(List<LedgerEntry> left) {
-        List<String> damaged = left.stream()
-                .filter(entry -> entry.object() == null)
-                .map(LedgerEntry::topic)
-                .toList();
+        int onDisk = (int) left.stream().filter(entry -> entry.object() == null).count();
         List<String> reasons = new ArrayList<>();
-        if (!damaged.isEmpty()) {
-            reasons.add("Not acknowledged: " + LedgerSummary.count(damaged.size(), "")
-                    + " of damaged records. To let consumers skip those of a topic, name it: "
-                    + connection.suggest(CommandText.of(
-                            "ledger --topics TOPICS --acknowledge",
-                            CommandContext.NONE.withTopic(damaged.getFirst()))));
+        if (onDisk > 0) {
+            reasons.add("Not acknowledged: " + LedgerSummary.count(onDisk, "")
+                    + " of damaged records. To let consumers skip them, run: "
+                    + suggest(mirror, " --damaged --acknowledge"));
         }
-        if (left.size() > damaged.size()) {
+        if (left.size() > onDisk) {
             reasons.add(
-                    "Not acknowledged: " + LedgerSummary.count(left.size() - damaged.size(), "")
+                    "Not acknowledged: " + LedgerSummary.count(left.size() - onDisk, "")
                             + " of lost offloaded objects. Restore the objects if you can, for example from their versions, and wait until the check no longer"
                             + " reports DAMAGE_PENDING. Then add --lost-objects. Consumers skip the offsets of an object that is still missing for good.");
         }
@@ -142,10 +140,11 @@ public final class LedgerCommand implements Callable<Integer> {
     }
 
     private Answer listing(List<ListedEntry> entries) {
-        Answer answer = new LedgerSummary(screen, mirror).listing(entries, !topics.isEmpty());
+        Answer answer = new LedgerSummary(screen, mirror).listing(entries, damaged || !topics.isEmpty());
         List<ListedEntry> open = LedgerSummary.unacknowledged(entries);
         if (open.stream().anyMatch(this::isOwn)) {
-            return answer.next("After a review", suggest(mirror, " --acknowledge"));
+            return answer.next(
+                    "After a review", suggest(mirror, damaged ? " --damaged --acknowledge" : " --acknowledge"));
         }
         return entries.isEmpty() && mirror != null
                 ? answer.next(connection.suggest(CommandText.of("mirrors receipt {mirror}", mirror)))
@@ -182,9 +181,7 @@ public final class LedgerCommand implements Callable<Integer> {
     private boolean isSelected(ListedEntry entry) {
         LedgerEntry value = entry.value();
         return isOwn(entry)
-                && (value.object() != null
-                        ? lostObjects
-                        : value.kind() != LedgerEntry.Kind.DAMAGED || !topics.isEmpty());
+                && (value.object() != null ? lostObjects : value.kind() != LedgerEntry.Kind.DAMAGED || damaged);
     }
 
     /** This command with the same topics. */
@@ -215,6 +212,8 @@ public final class LedgerCommand implements Callable<Integer> {
         if (json) {
             screen.out()
                     .println(Json.write(entries.stream().map(ListedEntry::json).toList()));
+        } else if (entries.isEmpty() && damaged) {
+            screen.err().println("No entries of damaged records.");
         } else if (entries.isEmpty()) {
             screen.err()
                     .println("No entries: no truncation or offset gap was recorded. For the lag at "

@@ -23,10 +23,11 @@ class LedgerCommandTest {
         "--mirror m, 0, ''",
         "--mirror m --acknowledge, 1, 0",
         "--mirror m --acknowledge --lost-objects, 1, 0 1",
-        "--mirror m --topics t --acknowledge, 1, 0 2",
-        "--mirror m --topics t --acknowledge --lost-objects, 0, 0 1 2",
+        "--mirror m --topics t --acknowledge, 1, 0",
+        "--topics t --damaged --acknowledge, 1, 2",
+        "--mirror m --damaged --acknowledge --lost-objects, 0, 1 2",
         "--acknowledge --lost-objects, 1, 0 1 3",
-        "--topics all --acknowledge --lost-objects, 0, 0 1 2 3",
+        "--topics all --acknowledge --lost-objects, 1, 0 1 3",
         "--lost-objects, 2, ''"
     })
     void lostRecordsAndAnotherOwnersEntryAreAcknowledgedOnlyOnRequest(

@@ -177,7 +177,7 @@ public enum Remedy {
             "The repair is automatic. If it waits for a node, start it, reassign the partition without it, or repeat a blocked failover with --force."
                     + " If it waits for the source, start that or fail over"),
     ACKNOWLEDGE_LOSS(
-            "Review the loss with `kagami ledger --topics TOPICS`, and then add --acknowledge. Until then, consumers and pushes stop there"),
+            "Review the loss with `kagami ledger --topics TOPICS --damaged`, and then add --acknowledge. Until then, consumers and pushes stop there"),
     BRING_OBJECT_BACK(
             "`kagami ledger` names the object. Bring it back, for example from its versions, before you add --acknowledge --lost-objects. Otherwise that makes consumers skip those offsets for good"),
     REVIEW_RECOVERY_FILE(

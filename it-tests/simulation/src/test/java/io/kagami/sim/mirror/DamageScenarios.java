@@ -167,7 +167,7 @@ abstract class DamageScenarios extends PartitionScenarios {
                         .filter(Node::running)
                         .flatMap(node -> node.repairs().damage().stream())
                         .allMatch(damage -> damage.range().state().compareTo(DamagedRange.State.RECORDED) >= 0));
-        Operator.CliResult result = world.operator.cli("ledger", "--topics", "all", "--acknowledge");
+        Operator.CliResult result = world.operator.cli("ledger", "--damaged", "--acknowledge");
         assertThat(result.exitCode()).as("%s", result).isZero();
     }
 

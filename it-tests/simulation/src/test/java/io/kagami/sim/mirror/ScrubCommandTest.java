@@ -154,7 +154,7 @@ class ScrubCommandTest extends PartitionScenarios {
                     .isOne();
             assertThat(checked(StatusCode.DAMAGE_LOST)).isEqualTo(lost);
             assertThat(world.operator
-                            .cli("ledger", "--mirror", "m", "--topics", "t0", "--acknowledge")
+                            .cli("ledger", "--mirror", "m", "--topics", "t0", "--damaged", "--acknowledge")
                             .exitCode())
                     .isZero();
             world.crash(false);
@@ -181,7 +181,7 @@ class ScrubCommandTest extends PartitionScenarios {
             assertThat(message(world.operator.stop("all", Permit.DRY_RUN))).contains(lost.cause());
 
             assertThat(world.operator
-                            .cli("ledger", "--topics", "__consumer_offsets", "--acknowledge")
+                            .cli("ledger", "--topics", "__consumer_offsets", "--damaged", "--acknowledge")
                             .exitCode())
                     .isZero();
             assertThat(message(world.operator.stop("all", Permit.DRY_RUN))).doesNotContain(lost.cause());

@@ -38,7 +38,7 @@ class PushOverLossTest {
             assertThat(world.awaitHandover()).isFalse();
 
             assertThat(world.operator
-                            .cli("ledger", "--topics", TOPIC, "--acknowledge")
+                            .cli("ledger", "--topics", TOPIC, "--damaged", "--acknowledge")
                             .exitCode())
                     .isZero();
             long end = world.mirror.log(TOPIC, 0).end();
