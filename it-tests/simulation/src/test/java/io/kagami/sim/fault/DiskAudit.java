@@ -1,10 +1,12 @@
 package io.kagami.sim.fault;
 
+import io.kagami.broker.metadata.core.KeptLogs;
 import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.partition.Partition;
 import io.kagami.log.LogView;
 import io.kagami.mirror.core.cut.CutHold;
+import io.kagami.mirror.ports.KeptRange;
 import io.kagami.sim.client.Client;
 import io.kagami.sim.client.ReadCommitted;
 import io.kagami.sim.client.Records;
@@ -127,8 +129,10 @@ public final class DiskAudit {
             expect(replica.isPresent(), () -> partition + " is offline on " + node);
             views.put(node, replica.orElseThrow().view());
         }
-        long start =
-                views.values().stream().mapToLong(LogView::startOffset).max().orElseThrow();
+        // A linked segment can begin before a kept range, where nothing reads it.
+        long start = Math.max(
+                views.values().stream().mapToLong(LogView::startOffset).max().orElseThrow(),
+                KeptLogs.rangeOf(topic).map(KeptRange::fromOffset).orElse(0L));
         Node first = views.keySet().iterator().next();
         // A linked segment brings the open transactions of its origin, but no consumer reads a kept range.
         ToLongFunction<LogView> stableOf =
