@@ -85,7 +85,7 @@ final class SourceReader {
         topics = selected.topics().keySet();
     }
 
-    /** A topic with a partition that does not respond is left out, so that it is neither idle nor caught up. */
+    /** A topic with a partition that does not respond gets no end offsets, so that it is neither idle nor caught up. */
     private void readEnds(ClusterMetadata selected) {
         long askedMs = Pauses.nowMs();
         Offsets offsets = new Offsets(source.wire());
@@ -100,7 +100,7 @@ final class SourceReader {
                     }
                 }));
         ends.keySet().removeIf(partition -> incomplete.contains(partition.topic()));
-        watch.onEnds(ends, stable, askedMs, Pauses.nowMs());
+        watch.onEnds(selected.topics().keySet(), ends, stable, askedMs, Pauses.nowMs());
         metadata = selected;
     }
 

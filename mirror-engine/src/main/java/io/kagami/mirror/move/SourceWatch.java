@@ -38,18 +38,32 @@ final class SourceWatch {
         this.independent = independent;
     }
 
-    /** The readings must cover all partitions of their topics. The last stable offsets must be the later one, or a write would look like a transaction. */
+    /**
+     * The readings must cover all partitions of their topics. The last stable offsets must be the later one, or a write would look like a transaction.
+     *
+     * @param topics also those that the readings lack, whose groups are still watched
+     */
     void onEnds(
-            Map<TopicPartition, Long> highWatermarks, Map<TopicPartition, Long> lastStable, long askedMs, long nowMs) {
+            Set<String> topics,
+            Map<TopicPartition, Long> highWatermarks,
+            Map<TopicPartition, Long> lastStable,
+            long askedMs,
+            long nowMs) {
         ends.clear();
         ends.putAll(highWatermarks);
         stableEnds.clear();
         ends.forEach((partition, end) -> stableEnds.put(partition, Math.min(end, lastStable.get(partition))));
         Map<String, List<Long>> byTopic = Side.byTopic(ends);
         Set<String> open = unstable(byTopic.keySet()).keySet();
-        uses.keySet().retainAll(byTopic.keySet());
-        byTopic.forEach((topic, offsets) -> uses.computeIfAbsent(topic, any -> new TopicUse(IDLE_MS))
-                .onEnds(offsets, open.contains(topic), askedMs, nowMs));
+        uses.keySet().retainAll(topics);
+        for (String topic : topics) {
+            TopicUse use = uses.computeIfAbsent(topic, any -> new TopicUse(IDLE_MS));
+            if (byTopic.containsKey(topic)) {
+                use.onEnds(byTopic.get(topic), open.contains(topic), askedMs, nowMs);
+            } else {
+                use.forgetEnds();
+            }
+        }
     }
 
     void onGroups(GroupReader.Listing listing, long askedMs, long nowMs) {
@@ -68,7 +82,7 @@ final class SourceWatch {
                 members.getOrDefault(topic, Set.of()), offsets.getOrDefault(topic, Map.of()), askedMs, nowMs));
     }
 
-    /** Empty if the last reading lacks the topic. */
+    /** Empty if the last reading has not asked for the topic. */
     Optional<TopicUse> use(String topic) {
         return Optional.ofNullable(uses.get(topic));
     }

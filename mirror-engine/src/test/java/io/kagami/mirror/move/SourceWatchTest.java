@@ -29,7 +29,7 @@ class SourceWatchTest {
     private void read(long nowMs) {
         Map<TopicPartition, Long> stable = new HashMap<>(ends);
         stable.putAll(open);
-        watch.onEnds(ends, stable, nowMs, nowMs);
+        watch.onEnds(Set.of("a", "b"), ends, stable, nowMs, nowMs);
         watch.onGroups(new GroupReader.Listing(new TreeMap<>(groups), Set.of()), nowMs, nowMs);
         Stream.of("a", "b")
                 .flatMap(topic -> watch.use(topic).stream())
@@ -43,14 +43,14 @@ class SourceWatchTest {
         TopicPartition open = new TopicPartition("open", 0);
         TopicPartition stable = new TopicPartition("stable", 0);
 
-        watched.onEnds(Map.of(open, 10L, stable, 5L), Map.of(open, 4L, stable, 5L), 0, 0);
+        watched.onEnds(Set.of("open", "stable"), Map.of(open, 10L, stable, 5L), Map.of(open, 4L, stable, 5L), 0, 0);
 
         assertThat(watched.unstable(List.of("open", "stable"))).isEqualTo(Map.of("open", 6L));
     }
 
     @Test
     void aWriteBetweenTheTwoRequestsIsNoOpenTransaction() {
-        watch.onEnds(Map.of(A, 5L), Map.of(A, 6L), 0, 0);
+        watch.onEnds(Set.of("a"), Map.of(A, 5L), Map.of(A, 6L), 0, 0);
         assertThat(watch.unstable(ONLY_A)).isEmpty();
         assertThat(watch.stableEnds(ONLY_A)).isEqualTo(Map.of(A, 5L));
     }
@@ -61,6 +61,36 @@ class SourceWatchTest {
         assertThat(watch.isIdle(ONLY_A, true)).isFalse();
         assertThat(watch.users(ONLY_A, true)).isEqualTo(new Users(new TreeMap<>(), List.of()));
         read(IDLE_MS);
+        assertThat(watch.isIdle(ONLY_A, true)).isTrue();
+    }
+
+    @Test
+    void theGroupsOfATopicWithoutALeaderStillCountAsRunning() {
+        groups.put("member", new GroupReader.Group(Map.of(A, 1L), Set.of("a"), false));
+        groups.put("assigned", new GroupReader.Group(Map.of(A, 1L), Set.of(), false));
+        groups.put("stopped", new GroupReader.Group(Map.of(A, 1L), Set.of(), false));
+        ends.remove(A);
+        read(0);
+        assertThat(watch.knows(groups.keySet())).isFalse();
+
+        groups.put("assigned", new GroupReader.Group(Map.of(A, 2L), Set.of(), false));
+        read(IDLE_MS);
+        assertThat(watch.knows(groups.keySet())).isTrue();
+        assertThat(watch.running(groups.keySet(), true)).containsExactly("assigned", "member");
+    }
+
+    @Test
+    void aFailedReadingEndsTheProofOfSilence() {
+        read(0);
+        read(IDLE_MS);
+        ends.remove(A);
+        read(IDLE_MS + 1);
+        assertThat(watch.isIdle(ONLY_A, true)).isFalse();
+
+        ends.put(A, 5L);
+        read(IDLE_MS + 2);
+        assertThat(watch.isIdle(ONLY_A, true)).isFalse();
+        read(2 * IDLE_MS + 2);
         assertThat(watch.isIdle(ONLY_A, true)).isTrue();
     }
 

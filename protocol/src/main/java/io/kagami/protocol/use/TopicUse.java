@@ -115,6 +115,12 @@ public final class TopicUse {
         }
     }
 
+    /** A reading has failed, so the proof of the producers' silence begins again. */
+    public void forgetEnds() {
+        ends = null;
+        expected = null;
+    }
+
     /** Whether the caller must now read the history up to the last end offsets. */
     public boolean needsHistory() {
         return ends != null
