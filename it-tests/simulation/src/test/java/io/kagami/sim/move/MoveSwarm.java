@@ -6,6 +6,7 @@ import static io.kagami.sim.move.MoveOperator.only;
 import io.kagami.protocol.move.Finding;
 import io.kagami.protocol.move.Finding.Code;
 import io.kagami.protocol.move.MoveRequest.Option;
+import io.kagami.protocol.move.MoveView.Event;
 import io.kagami.protocol.move.Outcome;
 import io.kagami.protocol.move.Outcome.State;
 import io.kagami.protocol.move.Selection;
@@ -80,6 +81,8 @@ final class MoveSwarm {
         FOREIGN_WRITE,
         /** A consumer is tried on the new cluster. */
         TRIAL_COMMIT,
+        /** A forgotten consumer commits on the old cluster when the handover begins. */
+        COMMIT_AT_HANDOVER,
         /** The old cluster deletes records while no command runs. */
         RETENTION_GAP,
         ABANDONMENT
@@ -210,6 +213,15 @@ final class MoveSwarm {
             case NONE -> {}
             case FOREIGN_WRITE -> application.writeToNewCluster(0);
             case TRIAL_COMMIT -> world.next.groups.commit(topic, topic, 0, 0, -1);
+            case COMMIT_AT_HANDOVER -> {
+                boolean[] struck = {false};
+                operator.onEvent = event -> {
+                    if (event == Event.HANDING_OVER && !struck[0]) {
+                        struck[0] = true;
+                        application.commit(0);
+                    }
+                };
+            }
             case RETENTION_GAP -> {
                 SourceLog log = world.old.log(topic, 0);
                 world.old.produce(log, 2);
