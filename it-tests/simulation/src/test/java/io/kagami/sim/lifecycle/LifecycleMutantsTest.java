@@ -124,9 +124,11 @@ class LifecycleMutantsTest extends MutantSuite {
                     edit("mirror/sync/configs/core/SourceRetention", "ms < 0 ?", "true ?")),
             adviceMutant(
                     "the advice for a push replaces the topic of another source",
+                    Invariant.SAFE_ADVICE,
                     edit("mirror/push/coordinator/TopicChoice", "&& (unproven || recreates())", "&& false")),
             adviceMutant(
                     "the advice to end a hold starts a policy that the source has dropped",
+                    Invariant.KEPT_UNTIL_ACCEPTED,
                     edit(
                             "mirror/sync/configs/core/SourcePolicy",
                             "if (!isReplaced(topic))",
@@ -171,9 +173,8 @@ class LifecycleMutantsTest extends MutantSuite {
         return new Mutant(name, Set.of(expected), seed -> LifecycleSwarm.runMistakes(seed, fate -> {}), List.of(edits));
     }
 
-    private static Mutant adviceMutant(String name, Mutant.Edit... edits) {
-        return new Mutant(
-                name, Set.of(Invariant.SAFE_ADVICE), seed -> AdviceSwarm.run(seed, reached -> {}), List.of(edits));
+    private static Mutant adviceMutant(String name, Invariant expected, Mutant.Edit... edits) {
+        return new Mutant(name, Set.of(expected), seed -> AdviceSwarm.run(seed, reached -> {}), List.of(edits));
     }
 
     private static Mutant bucketMutant(String name, Invariant expected, Mutant.Edit... edits) {
