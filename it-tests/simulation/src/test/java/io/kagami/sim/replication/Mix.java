@@ -113,9 +113,7 @@ final class Mix {
         settings.put("log.cleaner.backoff.ms", "1000");
         settings.put("log.retention.check.interval.ms", "3000");
         settings.put("log.segment.delete.delay.ms", "2000");
-        if (minIsr > 1) {
-            settings.put("min.insync.replicas", Integer.toString(minIsr));
-        }
+        settings.put("min.insync.replicas", Integer.toString(minIsr));
         if (sharedDisk) {
             settings.put("metadata.log.dir", Node.DATA + "/metadata");
         }
