@@ -80,8 +80,10 @@ public final class S3Server implements AutoCloseable {
 
     /** Also listens with TLS on another port. */
     public static S3Server s3Proxy(String name, int tlsPort, SSLContext tls) throws Exception {
-        return s3Proxy(name, builder -> builder.secureEndpoint(URI.create("https://127.0.0.1:" + tlsPort))
-                .sslContext(tls));
+        return s3Proxy(
+                name,
+                builder -> builder.secureEndpoint(URI.create("https://127.0.0.1:" + tlsPort))
+                        .sslContext(tls));
     }
 
     private static S3Server s3Proxy(String name, Consumer<S3Proxy.Builder> options) throws Exception {
@@ -168,12 +170,9 @@ public final class S3Server implements AutoCloseable {
     }
 
     private List<String> weedCommand() throws IOException {
-        Files.writeString(
-                dir.resolve("s3.json"),
-                """
+        Files.writeString(dir.resolve("s3.json"), """
                 {"identities": [{"name": "test", "credentials": [{"accessKey": "%s", "secretKey": "%s"}], "actions": ["Admin"]}]}
-                """
-                        .formatted(ACCESS_KEY, SECRET_KEY));
+                """.formatted(ACCESS_KEY, SECRET_KEY));
         List<String> command = new ArrayList<>(List.of(
                 "weed",
                 "-logtostderr",
@@ -236,8 +235,7 @@ public final class S3Server implements AutoCloseable {
      */
     public Map<String, String> newLockedKmsBucket(String bucket) throws IOException {
         Map<String, String> settings = new HashMap<>(newLockedBucket(bucket));
-        String policy =
-                """
+        String policy = """
                 {"Version": "2012-10-17", "Statement": [
                   {"Effect": "Allow", "Action": ["s3:ListBucket", "s3:ListBucketVersions"], "Resource": "arn:aws:s3:::BUCKET"},
                   {"Effect": "Allow", "Action": ["s3:GetObject", "s3:GetObjectVersion", "s3:PutObject", "s3:DeleteObject"], "Resource": "arn:aws:s3:::BUCKET/backup/*"},
@@ -245,9 +243,7 @@ public final class S3Server implements AutoCloseable {
                    "Condition": {"StringNotEquals": {"s3:x-amz-server-side-encryption": "aws:kms"}}},
                   {"Effect": "Deny", "Action": "s3:PutObject", "Resource": "arn:aws:s3:::BUCKET/*",
                    "Condition": {"StringNotEquals": {"s3:x-amz-server-side-encryption-aws-kms-key-id": "KEY"}}}]}
-                """
-                        .replace("BUCKET", bucket)
-                        .replace("KEY", KMS_KEY);
+                """.replace("BUCKET", bucket).replace("KEY", KMS_KEY);
         try (StsClient sts = StsClient.builder()
                 .endpointOverride(endpoint)
                 .region(Region.US_EAST_1)
@@ -262,6 +258,7 @@ public final class S3Server implements AutoCloseable {
             Path file = Files.write(
                     dir.resolve(bucket + ".credentials"),
                     List.of(
+                            "[default]",
                             "aws_access_key_id = " + keys.accessKeyId(),
                             "aws_secret_access_key = " + keys.secretAccessKey(),
                             "aws_session_token = " + keys.sessionToken()));
