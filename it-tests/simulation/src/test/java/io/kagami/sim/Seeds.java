@@ -33,8 +33,12 @@ public final class Seeds {
 
     /** The quick tier's share of a swarm whose test is in the full tier. Chosen seeds are left to that test. */
     public static void first(LongConsumer run) {
+        first(QUICK, run);
+    }
+
+    public static void first(int count, LongConsumer run) {
         if (!chosen()) {
-            forEach(QUICK, run);
+            forEach(count, run);
         }
     }
 

@@ -29,6 +29,7 @@ import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -131,6 +132,7 @@ class MovedTopicTest {
     /** The longest gap does not fit into one batch with the record before it. */
     @ParameterizedTest
     @CsvSource({"1,a,2", "60000,a,60001", "260000,a,260001", "260000,b,260002"})
+    @Tag("full")
     void aSweepTakesNoRecordThatReplacesOneBeforeTheGap(int gap, String key, long sweptOffset) {
         simulate(Map.of("cleanup.policy", "compact", "segment.bytes", "1048576"), world -> {
             put(world, "a", 1);

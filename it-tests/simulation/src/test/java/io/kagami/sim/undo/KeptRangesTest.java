@@ -135,6 +135,7 @@ class KeptRangesTest {
 
     @ParameterizedTest
     @EnumSource(names = {"PURGED", "UNREAD_DELETED", "UNDONE", "DISCARDED", "TAIL", "HANDOVER"})
+    @Tag("full")
     void theyOutlastEachDiskAndTheCluster(Cause cause) {
         UndoWorld.withBackup(3, world -> {
             world.mirrorTopic(Map.of());
@@ -149,6 +150,7 @@ class KeptRangesTest {
 
     @ParameterizedTest
     @EnumSource(names = {"PURGED", "UNREAD_DELETED", "HANDOVER"})
+    @Tag("full")
     void anUndoReturnsThemAfterEachDiskWasLost(Cause cause) {
         UndoWorld.simulate(3, world -> {
             world.mirrorTopic(Map.of());
@@ -172,6 +174,7 @@ class KeptRangesTest {
     }
 
     @Test
+    @Tag("full")
     void aPurgeOfRecordsThatAreNotMirroredBackYetIsKept() {
         UndoWorld.simulate(3, world -> {
             world.mirrorTopic(Map.of());
@@ -243,6 +246,7 @@ class KeptRangesTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("full")
     void anUndoKeepsPurgedRecordsWhoseOffsetsTheSourceHasUsedAgain(boolean purgedAgain) {
         UndoWorld.simulate(1, world -> {
             world.mirrorTopic(Map.of());
@@ -408,6 +412,7 @@ class KeptRangesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"retention.ms", "retention.bytes"})
+    @Tag("full")
     void constantPurgesLeaveFewRangesAndRaiseNoAlert(String limit) {
         UndoWorld.simulate(1, world -> {
             boolean byTime = limit.equals("retention.ms");
@@ -626,6 +631,7 @@ class KeptRangesTest {
     }
 
     @Test
+    @Tag("full")
     void aFileOfAnUnfinishedUpgradeIsImportedAndReturnsByAnUndo() {
         importDespiteCrash(3, -1);
     }

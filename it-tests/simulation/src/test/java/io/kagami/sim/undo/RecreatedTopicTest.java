@@ -141,6 +141,7 @@ class RecreatedTopicTest {
     }
 
     @Test
+    @Tag("full")
     void theOldTopicOutlastsEachDiskAndTheCluster() {
         UndoWorld.withBackup(3, world -> {
             Snapshot before = mirrored(world);
@@ -370,6 +371,7 @@ class RecreatedTopicTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 3})
+    @Tag("full")
     void aPointFromBeforeTheRecreationHasTheOldPartitions(int newer) {
         UndoWorld.withBackup(1, world -> {
             Snapshot before = mirrored(world);
@@ -516,6 +518,7 @@ class RecreatedTopicTest {
     }
 
     @Test
+    @Tag("full")
     void aRecordThatTheNewTopicGetsDuringAnUndoToAPointIsKeptToo() {
         UndoWorld.withBackup(1, world -> {
             mirrored(world);
@@ -562,6 +565,7 @@ class RecreatedTopicTest {
     /** The group commits beyond its mirrored output, and the source loses the topic so long after the commit has been synced. */
     @ParameterizedTest
     @CsvSource({"0, true", "0, false", "5000, false"})
+    @Tag("full")
     void aLostTopicCoversNoOffsetsThatItHasNotPassed(long lostAfterMs, boolean recreated) {
         UndoWorld.simulate(1, world -> {
             world.mirror.configs.put("topics.include", ".*");

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -55,6 +56,7 @@ class UndoCredentialsTest {
     /** Only a single node creates the key for a secret by itself. */
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
+    @Tag("full")
     void itsOwnCredentialsSurviveACrashAndEndWithIt(int nodes) {
         UndoWorld.simulate(nodes, world -> {
             world.denyWrites();

@@ -23,6 +23,7 @@ import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.resource.ResourceType;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -66,6 +67,7 @@ class UndoDeleteRecordsTest {
     }
 
     @Test
+    @Tag("full")
     void aRangeWithBadRecordsIsKeptAndDoesNotReturnLater() {
         UndoWorld.withBackup(1, world -> {
             world.mirrorTopic(Map.of());
@@ -120,6 +122,7 @@ class UndoDeleteRecordsTest {
     /** Kafka dates such records by its files, so its retention of a week does not explain their loss. */
     @ParameterizedTest
     @CsvSource({"0,true", "2,true", "0,false"})
+    @Tag("full")
     void recordsWithoutATimestampAreNotTakenForExpired(int oldRecords, boolean byRetention) {
         UndoWorld.simulate(1, world -> {
             world.source.create(TOPIC, 1);

@@ -249,6 +249,7 @@ class UndoMistakesTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("full")
     void theRecordsReturnAlthoughTheirLeaderIsDown(boolean duringTheStop) {
         UndoWorld.simulate(3, world -> {
             mirrored(world);

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What an operator sees while an undo starts over, or a new coordinator continues it. */
@@ -52,6 +53,7 @@ class UndoRestartTest {
     }
 
     @Test
+    @Tag("full")
     void afterAForeignWriteItAdvisesNoPushAndWaitsForNoWriteOfItsOwn() {
         UndoWorld.simulate(1, world -> {
             MirrorTopicsRequest request = deleteAndRequest(world);

@@ -117,6 +117,7 @@ class UndoSettingsTest {
 
     @ParameterizedTest
     @CsvSource({"retention.ms, 1000, true", "retention.ms, 2000, false", "cleanup.policy, compact, false"})
+    @Tag("full")
     void aToolThatAppliesTheMistakeAgainIsNamed(String key, String wrong, boolean deletes) {
         UndoWorld.simulate(1, world -> {
             world.mirrorTopic(Map.of());

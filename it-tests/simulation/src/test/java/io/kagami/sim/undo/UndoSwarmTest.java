@@ -10,8 +10,8 @@ class UndoSwarmTest {
     private static final int SEEDS_MAX = 40;
 
     @Test
-    void theFirstSeedsPass() {
-        Seeds.first(seed -> UndoSwarm.run(seed, reached -> {}));
+    void theFirstSeedPasses() {
+        Seeds.first(1, seed -> UndoSwarm.run(seed, reached -> {}));
     }
 
     @Test

@@ -93,6 +93,7 @@ class UndoToPointTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 4})
+    @Tag("full")
     void aPurgeThatSpansThePointKeepsOnlyWhatHasNotReturned(int bad) {
         UndoWorld.withBackup(1, world -> {
             world.mirrorTopic(Map.of());
