@@ -389,10 +389,11 @@ class HostileSourceIT extends OnScriptedSource {
         mirrored();
     }
 
+    /** If the guard fails, these addresses reach only the test's own servers. {@code AdvertisedHostsTest} has the others, and opens no socket. */
     @Test
     void brokersAtAddressesThatNoBrokerHasAreNotConnectedTo() {
         mirrorIt();
-        AtomicReference<String> place = new AtomicReference<>("169.254.169.254:80");
+        AtomicReference<String> place = new AtomicReference<>("0.0.0.0:" + source.port(2));
         source.lie((node, api, request, honest) -> {
             if (honest instanceof MetadataResponseData data && !data.brokers().isEmpty()) {
                 String[] where = place.get().split(":");
@@ -401,7 +402,7 @@ class HostileSourceIT extends OnScriptedSource {
             return honest;
         });
         source.change(() -> topic.log(1).elect(2, 4));
-        for (String where : List.of(place.get(), "0.0.0.0:" + source.port(2), kagami.bootstrap())) {
+        for (String where : List.of(place.get(), kagami.bootstrap())) {
             place.set(where);
             source.change(() -> topic.logs.forEach(log -> log.append(1)));
             Eventually.succeeds(
