@@ -7,11 +7,15 @@ import io.kagami.it.support.Eventually;
 import io.kagami.it.support.Fill;
 import io.kagami.it.support.FullTier;
 import io.kagami.it.support.KagamiProcess;
-import io.kagami.it.support.Notices;
 import io.kagami.it.support.Operator;
 import io.kagami.it.support.SourceKafka;
 import io.kagami.it.support.Sources;
+import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
+import io.kagami.protocol.MirrorMessages.MirrorFinding;
+import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
+import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.io.IOException;
 import java.time.Duration;
@@ -68,6 +72,19 @@ class InspectionIT {
         Cli.Result result = run(arguments);
         assertThat(result.exitCode()).as("%s", result).isEqualTo(1);
         return result.out();
+    }
+
+    /** Those of the check, without a process whose start can take longer than a refresh. */
+    private static List<Notice> errors(String mirror) {
+        try (Operator operator = new Operator(kagami)) {
+            var request = new MirrorTopicsRequest(mirror, List.of(), List.of(), List.of(), null, null, 30_000L);
+            var check = operator.ask(PrivateApi.CHECK_CLUSTER_MIRROR, request, CheckClusterMirrorResponse.class);
+            assertThat(check.errorCode()).as(check.errorMessage()).isZero();
+            return check.findings().stream()
+                    .filter(finding -> finding.severity() == Severity.ERROR)
+                    .map(MirrorFinding::notice)
+                    .toList();
+        }
     }
 
     private static String differs(int partition, long offset, String reason) {
@@ -255,7 +272,7 @@ class InspectionIT {
                     Fill.get(admin.createPartitions(Map.of(topic, NewPartitions.increaseTo(mirrored + 1)))
                             .all());
                 }
-                assertThat(Notices.findings(fails("--check --json --mirror " + topic)))
+                assertThat(errors(topic))
                         .contains(StatusCode.PARTITION_COUNT.of("source", mirrored + 1, "destination", mirrored));
             });
         }
