@@ -182,6 +182,8 @@ class KafkaToolsIT {
             here.removeIf(line -> line.contains("UNSUPPORTED"));
             // Kafka's level 2 adds dead-letter queues.
             here.removeIf(line -> line.contains("share.version"));
+            // The test's Kafka has a static quorum, which is level 0.
+            there.replaceAll(line -> line.contains("kraft.version") ? line.replace("Level: 0", "Level: 1") : line);
             assertThat(there).as(tool).containsAll(here);
             assertThat(here).as(tool).isNotEmpty();
         }
