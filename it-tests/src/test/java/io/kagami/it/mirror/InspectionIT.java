@@ -10,9 +10,7 @@ import io.kagami.it.support.KagamiProcess;
 import io.kagami.it.support.Operator;
 import io.kagami.it.support.SourceKafka;
 import io.kagami.it.support.Sources;
-import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
-import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.status.Notice;
@@ -77,10 +75,7 @@ class InspectionIT {
     /** Those of the check, without a process whose start can take longer than a refresh. */
     private static List<Notice> errors(String mirror) {
         try (Operator operator = new Operator(kagami)) {
-            var request = new MirrorTopicsRequest(mirror, List.of(), List.of(), List.of(), null, null, 30_000L);
-            var check = operator.ask(PrivateApi.CHECK_CLUSTER_MIRROR, request, CheckClusterMirrorResponse.class);
-            assertThat(check.errorCode()).as(check.errorMessage()).isZero();
-            return check.findings().stream()
+            return operator.check(mirror, Duration.ofSeconds(30)).stream()
                     .filter(finding -> finding.severity() == Severity.ERROR)
                     .map(MirrorFinding::notice)
                     .toList();

@@ -10,7 +10,6 @@ import io.kagami.it.support.FullTier;
 import io.kagami.it.support.Operator;
 import io.kagami.it.support.Ports;
 import io.kagami.it.support.Reading;
-import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorMessages.Severity;
@@ -117,19 +116,18 @@ class SpaceFloorIT {
 
     private void awaitEnd(long offset) {
         Eventually.succeeds(
-                SOON, () -> assertThat(operator.partition("m", "t", 0).destinationOffset())
+                SOON,
+                () -> assertThat(operator.partition("m", "t", 0).destinationOffset())
                         .isEqualTo(offset));
     }
 
     private void awaitFinding(Severity... severities) {
-        MirrorTopicsRequest check = new MirrorTopicsRequest(
-                "m", List.of(), List.of(), List.of(MirrorTopicsRequest.MAX_LAG_OPTION + 60_000));
-        Eventually.succeeds(SOON, () -> assertThat(
-                        operator.ask(PrivateApi.CHECK_CLUSTER_MIRROR, check, CheckClusterMirrorResponse.class)
-                                .findings())
-                .filteredOn(finding -> finding.kind().equals("DISK"))
-                .extracting(MirrorFinding::severity)
-                .containsExactly(severities));
+        Eventually.succeeds(
+                SOON,
+                () -> assertThat(operator.check("m", Duration.ofMinutes(1)))
+                        .filteredOn(finding -> finding.kind().equals("DISK"))
+                        .extracting(MirrorFinding::severity)
+                        .containsExactly(severities));
     }
 
     private TopicPartitionInfo layout() {

@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.cli.wire.Ledger;
 import io.kagami.it.support.security.ClientProperties;
 import io.kagami.protocol.MirrorMessages.Body;
+import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DeleteClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
+import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
@@ -114,6 +116,14 @@ public final class Operator implements AutoCloseable {
                 .isNotEmpty()
                 .allSatisfy(r -> assertThat(r.errorCode()).as(r.topic()).isNotZero());
         return results.stream().map(TopicResult::errorMessage).collect(Collectors.joining("\n"));
+    }
+
+    /** What {@code --check} finds with this {@code --max-lag}. */
+    public List<MirrorFinding> check(String mirror, Duration maxLag) {
+        var request = new MirrorTopicsRequest(mirror, List.of(), List.of(), List.of(), null, null, maxLag.toMillis());
+        var answer = ask(PrivateApi.CHECK_CLUSTER_MIRROR, request, CheckClusterMirrorResponse.class);
+        assertThat(answer.errorCode()).as(answer.errorMessage()).isZero();
+        return answer.findings();
     }
 
     public MirrorDescription describe(String mirror) {
