@@ -74,6 +74,9 @@ public final class Patches {
                 "org.apache.kafka.common.test.api.ClusterConfig",
                 type -> type.visit(Advice.to(ReleasedMetadata.class)
                         .on(named("metadataVersion").and(takesNoArguments()))));
+        patches.change(
+                "org.apache.kafka.connect.runtime.WorkerConfig",
+                type -> type.visit(Advice.to(ListedPlugins.class).on(named("pluginDiscovery"))));
         if (!Release.IS_LATEST) {
             patches.change(
                     "kafka.utils.TestInfoUtils$",
@@ -114,6 +117,17 @@ public final class Patches {
             if (!version.isProduction()) {
                 version = MetadataVersion.LATEST_PRODUCTION;
             }
+        }
+    }
+
+    /** Every Connect worker would scan the whole class path at its start, which can outlast a test's timeout. */
+    static final class ListedPlugins {
+        private ListedPlugins() {}
+
+        @Advice.OnMethodEnter
+        @SuppressWarnings("UnusedVariable") // The assignment is inlined into the patched method.
+        static void enter(@Advice.Argument(value = 0, readOnly = false) Map<String, String> configs) {
+            configs = Map.of("plugin.discovery", "service_load");
         }
     }
 
