@@ -37,6 +37,12 @@ record Suite(String name, String release, List<Listed> classes) {
     /** @param gaps by method */
     record Listed(String className, int passing, Map<String, Gap> gaps) {}
 
+    boolean hasGap(String className, String method) {
+        return classes.stream()
+                .anyMatch(listed ->
+                        listed.className().equals(className) && listed.gaps().containsKey(method));
+    }
+
     static List<Suite> all() {
         try (var files = Files.list(DIRECTORY)) {
             return files.map(file -> read(file.getFileName().toString().replace(".txt", "")))

@@ -57,16 +57,24 @@ final class SuiteRun {
         try (PrintWriter file = new PrintWriter(
                 Files.newBufferedWriter(Files.createDirectories(directory).resolve("results.tsv")), true)) {
             List<Task> open = tasks;
-            for (int attempt = 0; attempt < ATTEMPTS && !open.isEmpty(); attempt++) {
-                latest.values().removeIf(result -> result.is(Verdict.FAILED));
-                attempt(open, file).forEach(result -> latest.put(result.className() + result.id(), result));
-                open = failed(List.copyOf(latest.values()));
+            for (int attempt = 1; attempt <= ATTEMPTS && !open.isEmpty(); attempt++) {
+                // Some tests race with a timer of the broker, and lose on a busy machine.
+                int atOnce = attempt > 1 && attempt == ATTEMPTS ? 1 : WORKERS;
+                latest.values().removeIf(this::isUnexpected);
+                attempt(open, atOnce, file).forEach(result -> latest.put(result.className() + result.id(), result));
+                open = failed(
+                        latest.values().stream().filter(this::isUnexpected).toList());
             }
         }
         return List.copyOf(latest.values());
     }
 
-    private List<Result> attempt(List<Task> tasks, PrintWriter file) throws InterruptedException, ExecutionException {
+    private boolean isUnexpected(Result result) {
+        return result.is(Verdict.FAILED) && !suite.hasGap(result.className(), result.method());
+    }
+
+    private List<Result> attempt(List<Task> tasks, int atOnce, PrintWriter file)
+            throws InterruptedException, ExecutionException {
         Queue<Task> open = new ConcurrentLinkedQueue<>(tasks);
         Queue<Result> results = new ConcurrentLinkedQueue<>();
         Callable<Void> work = () -> {
@@ -81,7 +89,7 @@ final class SuiteRun {
             return null;
         };
         try (ExecutorService threads = Executors.newCachedThreadPool()) {
-            for (Future<Void> done : threads.invokeAll(Collections.nCopies(WORKERS, work))) {
+            for (Future<Void> done : threads.invokeAll(Collections.nCopies(atOnce, work))) {
                 done.get();
             }
         }
