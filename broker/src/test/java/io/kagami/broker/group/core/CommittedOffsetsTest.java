@@ -2,11 +2,16 @@ package io.kagami.broker.group.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.management.ThreadMXBean;
+import io.kagami.broker.group.core.classic.CommittedOffsets;
 import io.kagami.broker.group.core.classic.GroupLimits;
 import io.kagami.broker.group.core.classic.Outcome;
 import io.kagami.broker.group.core.offsets.OffsetRetention;
+import io.kagami.broker.group.core.record.GroupRecord.Commit;
+import java.lang.management.ManagementFactory;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupResult;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetDeleteRequestData;
@@ -41,6 +46,26 @@ class CommittedOffsetsTest {
         assertThat(group.committed("nobody").committedLeaderEpoch()).isEqualTo(-1);
         assertThat(group.committed("nobody").metadata()).isEmpty();
         assertThat(group.committed("nobody").errorCode()).isZero();
+    }
+
+    @Test
+    void aLongTopicNameIsNotCopiedForEachPartition() {
+        CommittedOffsets offsets = new CommittedOffsets();
+        Commit commit = new Commit(42, 7, "m", 0, -1);
+        String name = "x".repeat(Short.MAX_VALUE);
+        offsets.put("orders", 0, commit);
+        offsets.put("t", 0, commit);
+        offsets.put(name, 0, null);
+        ThreadMXBean threads = ManagementFactory.getPlatformMXBean(ThreadMXBean.class);
+
+        long before = threads.getCurrentThreadAllocatedBytes();
+        long found = IntStream.range(0, 10_000)
+                .filter(partition -> offsets.get(name, partition) != null)
+                .count();
+
+        assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(10 << 20);
+        assertThat(found).isZero();
+        assertThat(offsets.get("orders", 0)).isEqualTo(commit);
     }
 
     @ParameterizedTest
@@ -153,7 +178,7 @@ class CommittedOffsetsTest {
     }
 
     /** What removes the offset of group g while one is pending. */
-    private enum Removal {
+    enum Removal {
         OF_THE_OFFSET,
         OF_THE_GROUP,
         OF_THE_TOPIC

@@ -27,11 +27,14 @@ public final class CommittedOffsets {
 
     private final PackedMap<PartitionName, Commit> offsets = new PackedMap<>(Codec.PARTITION, COMMIT);
     private long bytes;
+    /** No name of a topic here is longer. */
+    private int topicLengthMax;
 
     /** A null value removes. */
     public void put(String topic, int partition, Commit value) {
         PartitionName at = new PartitionName(topic, partition);
         boolean hadTopic = hasTopic(topic);
+        topicLengthMax = Math.max(topicLengthMax, value == null ? 0 : topic.length());
         Commit before = value == null ? offsets.remove(at) : offsets.put(at, value);
         bytes += Footprint.offset(value) - Footprint.offset(before);
         if (value != null && !hadTopic) {
@@ -48,7 +51,8 @@ public final class CommittedOffsets {
 
     /** Null when nothing is committed. */
     public Commit get(String topic, int partition) {
-        return offsets.get(new PartitionName(topic, partition));
+        // A lookup packs the name, and a request can ask for very many partitions under one name of 32 KB.
+        return topic.length() > topicLengthMax ? null : offsets.get(new PartitionName(topic, partition));
     }
 
     public boolean hasTopic(String topic) {
