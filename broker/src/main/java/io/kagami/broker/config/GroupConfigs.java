@@ -77,7 +77,8 @@ public final class GroupConfigs {
         DescribeConfigsResult result = new DescribeConfigsResult();
         Map<String, String> own = own(group);
         for (GroupKey key : GroupKey.values()) {
-            if (wanted == null || wanted.contains(key.key())) {
+            boolean listed = !GroupKey.INTERNAL.contains(key) || own.containsKey(key.key());
+            if (listed && (wanted == null || wanted.contains(key.key()))) {
                 result.configs().add(describe(key, own.get(key.key()), synonyms, docs));
             }
         }

@@ -3,6 +3,7 @@ package io.kagami.broker.core.group;
 import io.kagami.broker.core.group.ConsumerLimits.Span;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigDef.ValidString;
@@ -108,6 +109,9 @@ public enum GroupKey {
     /** Each heartbeat interval, and the session timeout that it must be below. */
     public static final Map<GroupKey, GroupKey> SESSIONS_BY_HEARTBEAT = Map.of(
             CONSUMER_HEARTBEAT, CONSUMER_SESSION, SHARE_HEARTBEAT, SHARE_SESSION, STREAMS_HEARTBEAT, STREAMS_SESSION);
+
+    /** As in Kafka, a group's description has these only if the group sets them. */
+    public static final Set<GroupKey> INTERNAL = Set.of(STREAMS_TASK_OFFSET_INTERVAL, STREAMS_RECOVERY_LAG);
 
     private final String key;
     private final ConfigDef.Type type;
