@@ -19,9 +19,10 @@ public final class ReplicaPlacement {
         List<BrokerImage> ring = alternateRacks(brokers.active().isEmpty() ? brokers.all() : brokers.active());
         List<List<Integer>> placed = new ArrayList<>(partitions);
         for (int i = 0; i < partitions; i++) {
-            long turn = (long) start + i;
-            int leader = ring.get(Math.floorMod(turn, ring.size())).id();
-            placed.add(extend(brokers, List.of(leader), replicationFactor, Math.floorDiv(turn, ring.size())));
+            int leader = ring.get(Math.floorMod((long) start + i, ring.size())).id();
+            // The followers are spread evenly only if the shift stays the same until each broker has led once.
+            long shift = (long) Math.floorDiv(start, ring.size()) + i / ring.size();
+            placed.add(extend(brokers, List.of(leader), replicationFactor, shift));
         }
         return placed;
     }

@@ -15,18 +15,19 @@ class ReplicaPlacementTest {
     void replicasSpanTheRacksAndSpreadEvenly(int start) {
         Brokers brokers =
                 TestCluster.onRacks("a", "a", "b", "b", "c", "c").state().brokers();
-        List<List<Integer>> placed = ReplicaPlacement.place(brokers, 60, 3, start);
-        assertThat(placed).allSatisfy(replicas -> assertThat(replicas.stream().map(id -> (id - 1) / 2))
-                .containsExactlyInAnyOrder(0, 1, 2));
+        List<List<Integer>> placed = ReplicaPlacement.place(brokers, 18, 3, start);
+        assertThat(placed)
+                .allSatisfy(replicas ->
+                        assertThat(replicas.stream().map(id -> (id - 1) / 2)).containsExactlyInAnyOrder(0, 1, 2));
         assertThat(placed.stream()
                         .collect(groupingBy(replicas -> replicas.get(0), counting()))
                         .values())
-                .containsOnly(10L);
+                .containsOnly(3L);
         assertThat(placed.stream()
                         .flatMap(List::stream)
                         .collect(groupingBy(id -> id, counting()))
                         .values())
-                .allMatch(count -> count >= 25 && count <= 35);
+                .containsOnly(9L);
     }
 
     @Test
