@@ -74,23 +74,26 @@ record GroupCopy(MoveContext move, String name, boolean share) {
 
     /** An override on the target stays. A group runs without its configs, so a failure is only reported. */
     private void copyConfigs() {
-        Map<String, String> missing = overrides(move.source());
+        Map<String, String> missing = overrides(describe(move.source()));
         if (missing.isEmpty()) {
             return;
         }
         Side target = move.target();
-        Map<String, String> onTarget = overrides(target);
+        List<ConfigEntry> described = describe(target);
+        Map<String, String> onTarget = overrides(described);
         missing.entrySet().removeAll(onTarget.entrySet());
         Map<String, String> settable = new TreeMap<>(missing);
         settable.keySet().removeAll(onTarget.keySet());
-        if (!settable.isEmpty()
-                && hasGroupConfigs(target)
-                && target.wire()
-                        .call(
-                                target.anyBroker(),
-                                ConfigCalls.alter(ConfigCalls.GROUP, name, settable, List.of(), false))
-                        .ok()) {
-            missing.keySet().removeAll(settable.keySet());
+        Set<String> keys = described.stream().map(ConfigEntry::name).collect(Collectors.toSet());
+        for (Map<String, String> values : ConfigCalls.apart(settable, keys)) {
+            if (hasGroupConfigs(target)
+                    && target.wire()
+                            .call(
+                                    target.anyBroker(),
+                                    ConfigCalls.alter(ConfigCalls.GROUP, name, values, List.of(), false))
+                            .ok()) {
+                missing.keySet().removeAll(values.keySet());
+            }
         }
         if (!missing.isEmpty()) {
             move.warn(List.of(Findings.of(
@@ -101,18 +104,21 @@ record GroupCopy(MoveContext move, String name, boolean share) {
     }
 
     /** None if the principal may not describe them, which is optional. */
-    private Map<String, String> overrides(Side side) {
-        Map<String, String> overrides = new TreeMap<>();
-        if (hasGroupConfigs(side)) {
-            Result<List<ConfigEntry>> configs = side.wire()
-                    .call(side.anyBroker(), ConfigCalls.describe(ConfigCalls.GROUP, List.of(name), null))
-                    .get(name);
-            if (configs.ok()) {
-                configs.value().stream()
-                        .filter(config -> config.source() == ConfigEntry.GROUP_OVERRIDE && config.value() != null)
-                        .forEach(config -> overrides.put(config.name(), config.value()));
-            }
+    private List<ConfigEntry> describe(Side side) {
+        if (!hasGroupConfigs(side)) {
+            return List.of();
         }
+        Result<List<ConfigEntry>> configs = side.wire()
+                .call(side.anyBroker(), ConfigCalls.describe(ConfigCalls.GROUP, List.of(name), null))
+                .get(name);
+        return configs.ok() ? configs.value() : List.of();
+    }
+
+    private static Map<String, String> overrides(List<ConfigEntry> configs) {
+        Map<String, String> overrides = new TreeMap<>();
+        configs.stream()
+                .filter(config -> config.source() == ConfigEntry.GROUP_OVERRIDE && config.value() != null)
+                .forEach(config -> overrides.put(config.name(), config.value()));
         return overrides;
     }
 

@@ -379,6 +379,28 @@ class ShareGroupsTest {
         });
     }
 
+    @Test
+    void aHandoverCopiesAHiddenGroupConfigBesideOneThatTheTargetDoesNotKnow() {
+        simulateWhole(() -> {
+            acceptOnSource(0, 20);
+            ok(world.operator.drain("tin", 30_000));
+            world.source.groups.defaults.put("share.isolation.level", "read_uncommitted");
+            world.source.groups.unknownKeys.add("share.auto.offset.reset");
+            Map<String, String> known =
+                    Map.of("share.isolation.level", "read_committed", "streams.acceptable.recovery.lag", "7");
+            known.forEach((key, value) -> world.applications.alterConfig(ConfigResource.Type.GROUP, "q", key, value));
+            world.applications.alterConfig(ConfigResource.Type.GROUP, "q", "share.auto.offset.reset", "earliest");
+            ok(world.operator.push("tin"));
+
+            assertThat(ok(world.operator.handOver("tin", 30_000))
+                            .topics()
+                            .get(0)
+                            .causes())
+                    .contains(StatusCode.HANDOVER_GROUP_CONFIGS.of("groups", "q (share.auto.offset.reset=earliest)"));
+            assertThat(world.source.groups.configs.get("q")).isEqualTo(known);
+        });
+    }
+
     private void pushWithAddedPartition() {
         acceptOnSource(0, 20);
         ok(world.operator.drain("tin", 30_000));

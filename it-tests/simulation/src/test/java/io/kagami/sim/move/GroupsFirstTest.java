@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Test;
@@ -90,6 +91,23 @@ class GroupsFirstTest {
             world.old.produce(world.old.log(TOPIC, 0));
             finished(world.run(FINISH));
             awaitEnd(world);
+        });
+    }
+
+    @Test
+    void aConfigThatTheTargetDoesNotKnowKeepsNoOtherFromBeingCopied() {
+        simulate(world -> {
+            world.old.versionsMax.put(ApiKeys.CONSUMER_GROUP_HEARTBEAT, 1);
+            world.next.versionsMax.put(ApiKeys.CONSUMER_GROUP_HEARTBEAT, 1);
+            copied(world);
+            world.old.groups.configs.put(GROUP, Map.of("described", "1", "hidden", "2", "unknown", "3"));
+            world.next.groups.defaults.put("described", "0");
+            world.next.groups.unknownKeys.add("unknown");
+
+            assertThat(finished(world.moveGroup(GROUP, NO_TOPICS)).warnings())
+                    .extracting(Finding::code)
+                    .contains("HANDOVER_GROUP_CONFIGS");
+            assertThat(world.next.groups.configs.get(GROUP)).isEqualTo(Map.of("described", "1", "hidden", "2"));
         });
     }
 

@@ -69,6 +69,9 @@ public final class SourceGroups {
     public final Map<String, Map<String, String>> configs = new TreeMap<>();
 
     public final Map<String, String> defaults = new TreeMap<>();
+    /** Config keys that the brokers do not know. Those that they know and hide are just absent from {@link #defaults}. */
+    public final Set<String> unknownKeys = new TreeSet<>();
+
     public Errors configsError = Errors.NONE;
     public int configReads;
     public int requests;

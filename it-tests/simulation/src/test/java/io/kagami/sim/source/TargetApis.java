@@ -332,9 +332,7 @@ record TargetApis(Source source, Target target, int self) {
                             config.name(),
                             (key, before) -> config.configOperation() == DELETE_CONFIG ? null : config.value()));
             Errors error = group
-                    ? (target.allows(ResourceType.GROUP, AclOperation.ALTER_CONFIGS)
-                            ? Errors.NONE
-                            : Errors.GROUP_AUTHORIZATION_FAILED)
+                    ? groupRefusal(overrides)
                     : isValid(overrides) ? refusal(name, AclOperation.ALTER_CONFIGS) : Errors.INVALID_CONFIG;
             if (error == Errors.NONE && !request.validateOnly()) {
                 source.env.note(name + " has " + overrides);
@@ -347,6 +345,15 @@ record TargetApis(Source source, Target target, int self) {
                             .setErrorCode(error.code()));
         }
         return body;
+    }
+
+    private Errors groupRefusal(Map<String, String> overrides) {
+        if (!target.allows(ResourceType.GROUP, AclOperation.ALTER_CONFIGS)) {
+            return Errors.GROUP_AUTHORIZATION_FAILED;
+        }
+        return overrides.keySet().stream().anyMatch(source.groups.unknownKeys::contains)
+                ? Errors.INVALID_CONFIG
+                : Errors.NONE;
     }
 
     private ApiMessage trim(DeleteRecordsRequestData request) {

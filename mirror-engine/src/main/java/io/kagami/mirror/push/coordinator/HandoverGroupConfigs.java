@@ -9,6 +9,7 @@ import io.kagami.mirror.ports.LocalGroupConfigs;
 import io.kagami.mirror.ports.LocalGroups.Standing;
 import io.kagami.mirror.source.SourceGroupConfigs;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.client.admin.ConfigCalls;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -76,7 +77,7 @@ final class HandoverGroupConfigs {
         return values;
     }
 
-    private CompletableFuture<Void> copy(
+    private CompletableFuture<?> copy(
             String group, Map<String, String> own, SourceGroupConfigs.Found found, BooleanSupplier writes) {
         Map<String, String> different = new TreeMap<>(own);
         missing.put(group, different);
@@ -90,18 +91,18 @@ final class HandoverGroupConfigs {
                         .equals(overrides.getOrDefault(
                                 each.getKey(), found.defaults().get(each.getKey()))));
         Map<String, String> settable = new TreeMap<>(different);
-        settable.keySet()
-                .removeIf(key -> overrides.containsKey(key) || !found.defaults().containsKey(key));
-        if (settable.isEmpty()) {
-            return completedFuture(null);
-        }
-        return peers.groups()
-                .setConfigs(group, settable, !writes.getAsBoolean())
-                .thenAccept(result -> {
-                    if (result.ok()) {
-                        different.keySet().removeAll(settable.keySet());
-                    }
-                });
+        settable.keySet().removeAll(overrides.keySet());
+        return peers.flow()
+                .each(
+                        ConfigCalls.apart(settable, found.defaults().keySet()),
+                        1,
+                        values -> peers.groups()
+                                .setConfigs(group, values, !writes.getAsBoolean())
+                                .thenAccept(result -> {
+                                    if (result.ok()) {
+                                        different.keySet().removeAll(values.keySet());
+                                    }
+                                }));
     }
 
     Stream<Notice> notices(Set<String> groups) {

@@ -3,6 +3,8 @@ package io.kagami.protocol.client.admin;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
@@ -37,9 +39,10 @@ public final class ConfigCalls {
             Results<String, List<ConfigEntry>> results = new Results<>(names);
             response.results()
                     .forEach(row -> results.add(
-                            row.resourceName(), row.errorCode(), row.errorMessage(), () -> row.configs().stream()
-                                    .map(ConfigCalls::entry)
-                                    .toList()));
+                            row.resourceName(),
+                            row.errorCode(),
+                            row.errorMessage(),
+                            () -> row.configs().stream().map(ConfigCalls::entry).toList()));
             return results.toMap();
         });
     }
@@ -51,6 +54,18 @@ public final class ConfigCalls {
                 config.configSource(),
                 config.isSensitive(),
                 config.readOnly());
+    }
+
+    /**
+     * Splits values into the requests that set them. A broker refuses a whole request for one unknown key, and hides some keys that it knows. So each
+     * key that it has not described goes alone. The others stay together, because one can limit another.
+     */
+    public static Collection<Map<String, String>> apart(Map<String, String> values, Set<String> described) {
+        Map<String, Map<String, String>> requests = new TreeMap<>();
+        values.forEach(
+                (key, value) -> requests.computeIfAbsent(described.contains(key) ? "" : key, _ -> new TreeMap<>())
+                        .put(key, value));
+        return requests.values();
     }
 
     /** A successful result can have a message too. The broker rejects a key that is both set and deleted. */

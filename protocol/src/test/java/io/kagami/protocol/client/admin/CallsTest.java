@@ -6,6 +6,7 @@ import io.kagami.protocol.client.admin.GroupOffsetCalls.Fetched;
 import io.kagami.protocol.client.admin.TopicCalls.NewTopic;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.CreatePartitionsResponseData;
@@ -145,6 +146,12 @@ class CallsTest {
         assertThat(send(LogCalls.directories(List.of(T0)), 1, new DescribeLogDirsResponseData())
                         .error())
                 .isEqualTo(Errors.CLUSTER_AUTHORIZATION_FAILED);
+    }
+
+    @Test
+    void describedConfigsAreSetTogetherAndEachOtherAlone() {
+        assertThat(ConfigCalls.apart(Map.of("a", "1", "b", "2", "c", "3", "d", "4"), Set.of("a", "c", "e")))
+                .containsExactly(Map.of("a", "1", "c", "3"), Map.of("b", "2"), Map.of("d", "4"));
     }
 
     @Test
