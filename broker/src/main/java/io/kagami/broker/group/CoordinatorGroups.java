@@ -50,9 +50,12 @@ public final class CoordinatorGroups {
     private static final int MOVES_MAX = 500;
 
     private final GroupCoordinator coordinator;
+    private final Function<Set<Long>, CompletionStage<?>> abort;
 
-    public CoordinatorGroups(GroupCoordinator coordinator) {
+    /** @param abort aborts the transactions of these producers */
+    public CoordinatorGroups(GroupCoordinator coordinator, Function<Set<Long>, CompletionStage<?>> abort) {
         this.coordinator = coordinator;
+        this.abort = abort;
     }
 
     public CompletionStage<Void> ensureTopic() {
@@ -169,9 +172,14 @@ public final class CoordinatorGroups {
                         }));
     }
 
-    public CompletionStage<Boolean> hasOpenCommit(int shardId, String group) {
-        return on(shardId, host -> host.read(Boolean.class, shard -> shard.hasOpenCommit(group)));
+    public CompletionStage<Void> fence(int shardId, String group, Map<PartitionName, Long> offsets) {
+        return on(shardId, host -> host.read(Producers.class, shard -> new Producers(shard.fence(group, offsets))))
+                .thenCompose(open -> open.ids().isEmpty()
+                        ? CompletableFuture.completedFuture(null)
+                        : abort.apply(open.ids()).thenApply(_ -> null));
     }
+
+    private record Producers(Set<Long> ids) {}
 
     public CompletionStage<Void> flush(int shardId) {
         return on(shardId, ShardHost::force);

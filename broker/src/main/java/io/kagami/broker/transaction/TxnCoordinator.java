@@ -13,10 +13,12 @@ import io.kagami.broker.partition.shard.ShardedTopic;
 import io.kagami.broker.transaction.core.Txn;
 import io.kagami.broker.transaction.core.TxnAnswer;
 import io.kagami.broker.transaction.core.TxnLimits;
+import io.kagami.broker.transaction.core.TxnShard;
 import io.kagami.broker.transaction.core.TxnShard.Producer;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -119,6 +121,14 @@ public final class TxnCoordinator implements AutoCloseable {
     public <T> CompletionStage<T> within(
             Producer who, TopicPartition at, boolean joins, Supplier<CompletionStage<T>> then) {
         return verifier.within(who, at, joins, then);
+    }
+
+    /** See {@link TxnShard#onAbort}; fails as {@link #change}. */
+    CompletionStage<TxnAnswer> abort(int shardId, Set<Long> producerIds) {
+        return shards.host(shardId)
+                .map(host ->
+                        host.change(TxnAnswer.class, (shard, token, now) -> shard.onAbort(token, producerIds, now)))
+                .orElseGet(() -> CompletableFuture.completedFuture(TxnAnswer.refused(Errors.NOT_COORDINATOR)));
     }
 
     /** What is known of an id; fails as {@link #change}. */

@@ -92,8 +92,11 @@ public interface LocalGroups {
     /** Removes all members, so that none can commit before it has joined again and read its offsets. Requires format 11, as does the next. */
     CompletionStage<Void> evict(String group);
 
-    /** Whether a transaction that has not ended has offsets of the group. */
-    CompletionStage<Boolean> hasOpenCommit(String group);
+    /**
+     * Keeps transactions from committing work that began before the group got these offsets. It aborts those that have offsets for the partitions. A
+     * consumer that is no member, and has fetched another offset, must fetch it again.
+     */
+    CompletionStage<Void> fence(String group, Map<PartitionName, Long> offsets);
 
     /** Completes when all completed commits are on disk. */
     CompletionStage<Void> flush();

@@ -113,6 +113,7 @@ public final class CommitHandler {
     }
 
     /** A topic may be gone since the look: what is committed for it now would be met by one that gets its name later. */
+    @SuppressWarnings("ReferenceEquality") // An image shares the map with its predecessor unless a topic has changed.
     private OffsetCommitRequestData withoutDeleted(
             OffsetCommitRequestData known, ClusterImage seen, OffsetCommitResponseData refused) {
         ClusterImage now = cluster.image();
@@ -200,11 +201,18 @@ public final class CommitHandler {
                         asked.groupId(),
                         host -> host.read(
                                 OffsetFetchResponseGroup.class,
-                                shard -> stable ? shard.fetchStableOffsets(named) : shard.fetchOffsets(named)))
+                                shard -> stable
+                                        ? shard.fetchStableOffsets(named, this::isMirrored)
+                                        : shard.fetchOffsets(named)))
                 .thenApply(reply -> byId ? withIds(reply, image, unknown) : reply)
                 .exceptionally(failure -> new OffsetFetchResponseGroup()
                         .setGroupId(asked.groupId())
                         .setErrorCode(CoordinatorResponses.errorOf(failure).code()));
+    }
+
+    private boolean isMirrored(String name) {
+        TopicImage topic = cluster.image().topics().get(name);
+        return topic != null && topic.role().isWrittenByMirror();
     }
 
     private static OffsetFetchRequestGroup withNames(
@@ -221,12 +229,13 @@ public final class CommitHandler {
                 continue;
             }
             OffsetFetchResponseTopics row = new OffsetFetchResponseTopics().setTopicId(topic.topicId());
-            topic.partitionIndexes().forEach(partition -> row.partitions()
-                    .add(new OffsetFetchResponsePartitions()
-                            .setPartitionIndex(partition)
-                            .setCommittedOffset(-1)
-                            .setMetadata("")
-                            .setErrorCode(Errors.UNKNOWN_TOPIC_ID.code())));
+            topic.partitionIndexes()
+                    .forEach(partition -> row.partitions()
+                            .add(new OffsetFetchResponsePartitions()
+                                    .setPartitionIndex(partition)
+                                    .setCommittedOffset(-1)
+                                    .setMetadata("")
+                                    .setErrorCode(Errors.UNKNOWN_TOPIC_ID.code())));
             unknown.add(row);
         }
         return named;
@@ -264,25 +273,27 @@ public final class CommitHandler {
         if (group.errorCode() != 0 && version < TOP_LEVEL_ERROR_FROM && body.topics() != null) {
             body.topics().forEach(topic -> {
                 OffsetFetchResponseTopic row = new OffsetFetchResponseTopic().setName(topic.name());
-                topic.partitionIndexes().forEach(partition -> row.partitions()
-                        .add(new OffsetFetchResponsePartition()
-                                .setPartitionIndex(partition)
-                                .setCommittedOffset(-1)
-                                .setMetadata("")
-                                .setErrorCode(group.errorCode())));
+                topic.partitionIndexes()
+                        .forEach(partition -> row.partitions()
+                                .add(new OffsetFetchResponsePartition()
+                                        .setPartitionIndex(partition)
+                                        .setCommittedOffset(-1)
+                                        .setMetadata("")
+                                        .setErrorCode(group.errorCode())));
                 reply.topics().add(row);
             });
             return reply;
         }
         for (OffsetFetchResponseTopics topic : group.topics()) {
             OffsetFetchResponseTopic row = new OffsetFetchResponseTopic().setName(topic.name());
-            topic.partitions().forEach(partition -> row.partitions()
-                    .add(new OffsetFetchResponsePartition()
-                            .setPartitionIndex(partition.partitionIndex())
-                            .setCommittedOffset(partition.committedOffset())
-                            .setCommittedLeaderEpoch(partition.committedLeaderEpoch())
-                            .setMetadata(partition.metadata())
-                            .setErrorCode(partition.errorCode())));
+            topic.partitions()
+                    .forEach(partition -> row.partitions()
+                            .add(new OffsetFetchResponsePartition()
+                                    .setPartitionIndex(partition.partitionIndex())
+                                    .setCommittedOffset(partition.committedOffset())
+                                    .setCommittedLeaderEpoch(partition.committedLeaderEpoch())
+                                    .setMetadata(partition.metadata())
+                                    .setErrorCode(partition.errorCode())));
             reply.topics().add(row);
         }
         return reply.setErrorCode(group.errorCode());

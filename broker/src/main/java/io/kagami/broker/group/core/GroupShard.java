@@ -44,6 +44,7 @@ import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.node.ShardSize;
 import io.kagami.broker.partition.shard.core.Allowance;
 import io.kagami.broker.partition.shard.core.Shard;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.offsets.GroupPosition;
 import io.kagami.mirror.ports.LocalGroups.Arrival;
 import io.kagami.protocol.Printable;
@@ -57,6 +58,7 @@ import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -502,8 +504,9 @@ public final class GroupShard implements Shard<Outcome> {
         return onLeave(token, groupId, all, nowMs);
     }
 
-    public boolean hasOpenCommit(String groupId) {
-        return open.of(groupId);
+    /** See {@link OffsetRules#fence}. */
+    public Set<Long> fence(String groupId, Map<PartitionName, Long> set) {
+        return offsets.fence(groupId, set);
     }
 
     /** Null when the group has no members, or speaks the classic protocol. */
@@ -596,12 +599,12 @@ public final class GroupShard implements Shard<Outcome> {
 
     /** Committed offsets of a group, all of them when the request names no topics; -1 where there is none. */
     public OffsetFetchResponseGroup fetchOffsets(OffsetFetchRequestGroup request) {
-        return offsets.fetch(request, false);
+        return offsets.fetch(request);
     }
 
     /** As the other, but UNSTABLE_OFFSET_COMMIT where an open transaction may change the answer (KIP-447). */
-    public OffsetFetchResponseGroup fetchStableOffsets(OffsetFetchRequestGroup request) {
-        return offsets.fetch(request, true);
+    public OffsetFetchResponseGroup fetchStableOffsets(OffsetFetchRequestGroup request, Predicate<String> isMirrored) {
+        return offsets.fetchStable(request, isMirrored);
     }
 
     /** Replies with an OffsetDeleteResponseData. */

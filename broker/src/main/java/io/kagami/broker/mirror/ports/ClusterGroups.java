@@ -54,7 +54,7 @@ public final class ClusterGroups implements LocalGroups {
         /** Requires format 11, as does the next. */
         CompletionStage<Void> evict(int shard, String group);
 
-        CompletionStage<Boolean> hasOpenCommit(int shard, String group);
+        CompletionStage<Void> fence(int shard, String group, Map<PartitionName, Long> offsets);
 
         CompletionStage<Void> flush(int shard);
 
@@ -200,8 +200,8 @@ public final class ClusterGroups implements LocalGroups {
     }
 
     @Override
-    public CompletionStage<Boolean> hasOpenCommit(String group) {
-        return onShardOf(group, (calls, shard) -> calls.hasOpenCommit(shard, group));
+    public CompletionStage<Void> fence(String group, Map<PartitionName, Long> offsets) {
+        return onShardOf(group, (calls, shard) -> calls.fence(shard, group, offsets));
     }
 
     @Override
@@ -329,8 +329,8 @@ public final class ClusterGroups implements LocalGroups {
         }
 
         @Override
-        public CompletionStage<Boolean> hasOpenCommit(int shard, String group) {
-            return local.hasOpenCommit(shard, group);
+        public CompletionStage<Void> fence(int shard, String group, Map<PartitionName, Long> offsets) {
+            return local.fence(shard, group, offsets);
         }
 
         @Override

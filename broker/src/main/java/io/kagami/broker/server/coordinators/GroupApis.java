@@ -16,6 +16,7 @@ import io.kagami.broker.node.ShardSize;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.broker.partition.api.produce.PendingFailovers;
 import io.kagami.broker.partition.shard.CoordinatorMemory;
+import io.kagami.broker.transaction.TxnAborts;
 import io.kagami.broker.transaction.TxnCoordinator;
 import io.kagami.broker.transaction.api.MirroredCommits;
 import io.kagami.broker.transaction.api.ProducerIds;
@@ -32,6 +33,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 public final class GroupApis implements AutoCloseable {
     private final GroupCoordinator coordinator;
     private final TxnCoordinator transactions;
+    private final TxnAborts aborts;
     private final PendingFailovers failovers;
     private final MirroredCommits mirroredCommits;
     private final PatternLoop patterns;
@@ -40,10 +42,12 @@ public final class GroupApis implements AutoCloseable {
     private GroupApis(
             GroupCoordinator coordinator,
             TxnCoordinator transactions,
+            TxnAborts aborts,
             PendingFailovers failovers,
             MirroredCommits mirroredCommits,
             PatternLoop patterns,
             Map<Short, Handler> handlers) {
+        this.aborts = aborts;
         this.failovers = failovers;
         this.mirroredCommits = mirroredCommits;
         this.patterns = patterns;
@@ -86,6 +90,7 @@ public final class GroupApis implements AutoCloseable {
         return new GroupApis(
                 coordinator,
                 transactions,
+                new TxnAborts(cluster, calls, transactions),
                 failovers,
                 mirroredCommits,
                 patterns,
@@ -143,7 +148,7 @@ public final class GroupApis implements AutoCloseable {
 
     /** Groups as the mirrors see them. */
     public CoordinatorGroups local() {
-        return new CoordinatorGroups(coordinator);
+        return new CoordinatorGroups(coordinator, aborts::abort);
     }
 
     /** Produce shares it. */

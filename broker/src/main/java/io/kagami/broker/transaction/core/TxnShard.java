@@ -165,6 +165,18 @@ public final class TxnShard implements Shard<TxnOutcome> {
         return new TxnOutcome(List.of(TxnRecord.of(fenced(late, nowMs))), List.of());
     }
 
+    /** Does the same to the ongoing transactions of these producers. It always writes, because a deposed coordinator would find none. */
+    public TxnOutcome onAbort(long token, Set<Long> producerIds, long nowMs) {
+        List<TxnRecord> aborts = deadlines.stream()
+                .map(ongoing -> known.get(ongoing.id()))
+                .filter(txn -> producerIds.contains(txn.producerId()))
+                .map(txn -> TxnRecord.of(fenced(txn, nowMs)))
+                .toList();
+        return new TxnOutcome(
+                aborts.isEmpty() ? List.of(NO_OP) : aborts,
+                List.of(new TxnOutcome.Reply(token, TxnAnswer.goOn(-1, Txn.NO_EPOCH))));
+    }
+
     private static Txn fenced(Txn txn, long nowMs) {
         return txn.ending(false, (short) (txn.epoch() + 1), -1, txn.version(), nowMs);
     }

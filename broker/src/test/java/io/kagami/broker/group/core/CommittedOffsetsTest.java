@@ -204,7 +204,7 @@ class CommittedOffsetsTest {
                 .setGroupId(groupId)
                 .setTopics(List.of(new OffsetFetchRequestTopics().setName("t").setPartitionIndexes(List.of(0))));
         return group.shard
-                .fetchStableOffsets(request)
+                .fetchStableOffsets(request, _ -> false)
                 .topics()
                 .get(0)
                 .partitions()

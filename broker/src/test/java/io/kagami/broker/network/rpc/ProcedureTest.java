@@ -37,7 +37,8 @@ class ProcedureTest {
                 "io.kagami.broker.mirror.kept.SavedRangeCalls",
                 "io.kagami.broker.mirror.ports.ClusterGroups$GroupCalls",
                 "io.kagami.broker.mirror.state.StateCalls",
-                "io.kagami.broker.mirror.verify.ReplicaLogs"
+                "io.kagami.broker.mirror.verify.ReplicaLogs",
+                "io.kagami.broker.transaction.TxnAborts$AbortCalls"
             })
     void everyArgumentAndResultArrivesUnchanged(Class<?> api) throws Exception {
         assertThat(api.getMethods()).extracting(Method::getName).doesNotHaveDuplicates();

@@ -135,7 +135,7 @@ public final class Applications {
     }
 
     /** Opens a transaction that has only this offset. */
-    public void sendOffsets(String id, String group, String topic, int partition, long offset) {
+    public Transaction sendOffsets(String id, String group, String topic, int partition, long offset) {
         InitProducerIdResponseData producer = initialize(id);
         var add = new AddOffsetsToTxnRequestData()
                 .setTransactionalId(id)
@@ -168,6 +168,7 @@ public final class Applications {
                         .get(0)
                         .errorCode(),
                 id));
+        return new Transaction(id, producer.producerId(), producer.producerEpoch(), -1);
     }
 
     /** The records that a read_committed consumer gets up to the log end. */
@@ -223,8 +224,18 @@ public final class Applications {
         return position(group, topic, partition).offset();
     }
 
+    /** Fetches the offset as a consumer does, and not as a tool. */
+    public long resume(String group, String topic, int partition) {
+        return position(group, topic, partition, true).offset();
+    }
+
     public GroupPosition position(String group, String topic, int partition) {
+        return position(group, topic, partition, false);
+    }
+
+    private GroupPosition position(String group, String topic, int partition, boolean stable) {
         var request = new OffsetFetchRequestData()
+                .setRequireStable(stable)
                 .setGroupId(group)
                 .setTopics(List.of(new OffsetFetchRequestData.OffsetFetchRequestTopic()
                         .setName(topic)

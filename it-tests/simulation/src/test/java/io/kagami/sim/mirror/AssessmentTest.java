@@ -153,12 +153,10 @@ class AssessmentTest {
     void theCheckHasTheRefusalOfTheFailover() {
         simulate(world -> {
             commit(world, mirror(world, "consistent"), true);
-            world.applications.join("job", "t0");
-            world.applications.sendOffsets("job-1", "job", "t0", 1, 0);
 
-            assertThat(checked(world, "all", Severity.ERROR)).anyMatch(notice(StatusCode.CUT_GROUPS_ACTIVE));
-            assertThat(Stops.result(world.operator.stop("all"), "t0").causes())
-                    .anyMatch(notice(StatusCode.CUT_GROUPS_ACTIVE));
+            assertThat(checked(world, "t0", Severity.ERROR)).anyMatch(notice(StatusCode.CUT_NEEDS_TOPICS));
+            assertThat(Stops.result(world.operator.stop("t0"), "t0").causes())
+                    .anyMatch(notice(StatusCode.CUT_NEEDS_TOPICS));
         });
     }
 

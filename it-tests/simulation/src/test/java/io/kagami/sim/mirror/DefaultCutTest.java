@@ -16,6 +16,7 @@ import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.client.Records;
 import io.kagami.sim.client.RequestFailed;
 import io.kagami.sim.client.ShareMember;
+import io.kagami.sim.mirror.Applications.Transaction;
 import io.kagami.sim.source.Target;
 import io.kagami.sim.source.TransactionalId;
 import io.kagami.sim.source.Transactions;
@@ -29,6 +30,7 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -77,9 +79,9 @@ class DefaultCutTest {
         bank.awaitCompletion();
     }
 
-    private void consumeInTransaction() {
+    private void consumeInTransaction(long offset) {
         bank.begin();
-        bank.sendOffsets("job", Map.of(new TopicPartition("clicks", 0), 1L));
+        bank.sendOffsets("job", Map.of(new TopicPartition("clicks", 0), offset));
         bank.end(true);
         bank.awaitCompletion();
     }
@@ -250,7 +252,7 @@ class DefaultCutTest {
     private int startApplicationEarly() {
         world.source.log("clicks", 0).appendBatch(5, 8);
         startWithTransfer();
-        consumeInTransaction();
+        consumeInTransaction(1);
         world.run(5_000);
         world.source.stopAll();
         return world.applications.join("job", "clicks");
@@ -295,7 +297,7 @@ class DefaultCutTest {
             world.source.hidden.put(Transactions.OFFSETS, Errors.UNKNOWN_TOPIC_OR_PARTITION);
             world.configs.put("groups.exclude", "job");
             startWithTransfer();
-            consumeInTransaction();
+            consumeInTransaction(1);
             world.run(10_000);
             assertCause(errors("all"), StatusCode.CUT_ABSENT, StatusCode.CUT_TOPIC_HIDDEN);
         });
@@ -324,16 +326,59 @@ class DefaultCutTest {
                 .orElseThrow();
     }
 
-    @Test
-    void anOpenCommitOfSuchAMemberFailsTheCheckAndIsNamed() {
-        scenario(1, () -> {
+    @ParameterizedTest
+    @CsvSource({"1, true", "1, false", "3, false"})
+    void theFailoverAbortsATransactionThatHasEarlierOffsets(int nodes, boolean member) {
+        scenario(nodes, () -> {
             startApplicationEarly();
-            world.applications.sendOffsets("job-1", "job", "clicks", 0, 3);
+            if (!member) {
+                world.applications.leave("job");
+            }
+            Transaction early = world.applications.sendOffsets("job-1", "job", "clicks", 0, 3);
+            Transaction other = world.applications.sendOffsets("other-1", "other", "clicks", 0, 3);
 
-            assertCause(errors("all"), StatusCode.CUT_NOT_USED, StatusCode.CUT_GROUPS_ACTIVE);
-            assertCause(
-                    ok(world.operator.stop("all")).notices(), StatusCode.CUT_NOT_USED, StatusCode.CUT_GROUPS_ACTIVE);
+            assertThat(TargetWorld.codes(ok(world.operator.stop("all")).notices()))
+                    .contains(StatusCode.CUT_REACHED);
+            assertRefused(() -> world.applications.end(early, true), Errors.PRODUCER_FENCED);
+            assertThat(world.applications.resume("job", "clicks", 0)).isOne();
+            world.applications.end(other, true);
         });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, true", "3, true", "1, false"})
+    void aConsumerThatIsNoMemberMustFetchAnOffsetThatTheFailoverHasReplaced(int nodes, boolean beyondCut) {
+        scenario(nodes, () -> {
+            world.source.log("clicks", 0).appendBatch(5, 8);
+            startWithTransfer();
+            consumeInTransaction(1);
+            world.run(5_000);
+            if (beyondCut) {
+                halfTransfer();
+                consumeInTransaction(2);
+                world.run(10_000);
+            }
+            world.source.stopAll();
+            assertThat(world.applications.resume("job", "clicks", 0)).isEqualTo(beyondCut ? 2 : 1);
+
+            ok(world.operator.stop("all"));
+            assertThat(world.committed("job", "clicks", 0)).isOne();
+            if (beyondCut) {
+                assertRefused(
+                        () -> world.applications.sendOffsets("job-1", "job", "clicks", 0, 3),
+                        Errors.ILLEGAL_GENERATION);
+                assertThat(world.applications.resume("job", "clicks", 0)).isOne();
+            }
+            world.applications.end(world.applications.sendOffsets("job-1", "job", "clicks", 0, 3), true);
+            assertThat(world.applications.resume("job", "clicks", 0)).isEqualTo(3);
+        });
+    }
+
+    private static void assertRefused(ThrowingCallable request, Errors error) {
+        assertThatThrownBy(request)
+                .isInstanceOfSatisfying(
+                        RequestFailed.class,
+                        failed -> assertThat(failed.error()).isEqualTo(error));
     }
 
     /** What a {@code read_committed} consumer gets now. A fetch must agree with the listed end offset. */
@@ -466,7 +511,7 @@ class DefaultCutTest {
         scenario(1, () -> {
             world.source.log("clicks", 0).appendBatch(5, 8);
             startWithTransfer();
-            consumeInTransaction();
+            consumeInTransaction(1);
             world.run(5_000);
             halfTransfer();
             world.run(50_000);

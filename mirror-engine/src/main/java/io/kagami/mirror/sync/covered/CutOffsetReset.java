@@ -87,8 +87,8 @@ public final class CutOffsetReset {
     private final Map<SyncedOffsets.Key, SyncedOffset> toStore = SyncedOffsets.Key.newMap(SyncedOffset.PACKED);
     /** The offsets that this run gives to transactional groups. */
     private final Map<String, Map<PartitionName, Long>> given = new HashMap<>();
-    /** The transactional groups with members that could still commit work from before the cut. */
-    private final Set<String> unfenced = new HashSet<>();
+    /** The transactional groups that have committed here. Unless they are members, their output is not in these topics, and they may go on. */
+    private final Set<String> moved = new HashSet<>();
 
     private String commitFailure = "a group or a partition's leader has changed meanwhile";
     /** Why a group coordinator has not responded, or null. */
@@ -168,8 +168,7 @@ public final class CutOffsetReset {
         return readAll(partitions.keySet())
                 .thenCompose(
                         listed -> unavailable == null ? judgeAll.get() : CompletableFuture.<Void>completedFuture(null))
-                .thenCompose(judged -> findUnfenced(activeGroups()))
-                .thenApply(found -> outcome());
+                .thenApply(judged -> outcome());
     }
 
     private void preview(Row row, List<MirrorPartition> partitions, Set<String> crowded) {
@@ -211,8 +210,8 @@ public final class CutOffsetReset {
                 // A member that has joined meanwhile may have read the earlier offsets.
                 .thenCompose(flushed ->
                         unavailable == null ? readAll(partitions.keySet()) : CompletableFuture.completedFuture(null))
-                .thenCompose(reread -> evictMembers(partitions.keySet()))
-                .thenCompose(evicted -> {
+                .thenCompose(reread -> fence(partitions.keySet()))
+                .thenCompose(fenced -> {
                     retryUnless(last);
                     return record.apply(outcome());
                 })
@@ -232,22 +231,29 @@ public final class CutOffsetReset {
                 .toList();
     }
 
-    private boolean canEvict() {
+    private boolean canFence() {
         return mirror.cluster().supports(Feature.FORMAT_11);
     }
 
     /**
-     * A running member would go on from its position, not from the offset that the failover has set. Once it is removed, the coordinator refuses its
-     * commits until it has joined again. If it has committed before that, the offsets must be set again.
+     * A running consumer would go on from its position, not from the offset that the failover has set. Once it is fenced, the coordinator refuses its
+     * commits until it has read that offset. If a member has committed before that, the offsets must be set again.
      */
-    private CompletableFuture<?> evictMembers(Set<String> topics) {
-        List<String> active = unavailable == null ? activeGroups() : List.of();
-        if (active.isEmpty() || !canEvict()) {
-            return findUnfenced(active);
+    private CompletableFuture<?> fence(Set<String> topics) {
+        if (unavailable != null || !canFence()) {
+            return CompletableFuture.completedFuture(null);
         }
+        List<String> active = activeGroups();
+        active.forEach(moved::remove);
         return flow.each(active, CALLS_AT_ONCE, group -> call(mirror.groups().evict(group), done -> {}))
-                .thenCompose(evicted -> findUnfenced(active))
-                .thenCompose(found -> readAll(topics))
+                .thenCompose(evicted -> flow.each(
+                        given.keySet().stream()
+                                .filter(group -> !moved.contains(group))
+                                .sorted()
+                                .toList(),
+                        CALLS_AT_ONCE,
+                        group -> call(mirror.groups().fence(group, given.get(group)), done -> {})))
+                .thenCompose(fenced -> active.isEmpty() ? CompletableFuture.completedFuture(null) : readAll(topics))
                 .thenRun(() -> active.stream().filter(this::hasCommitted).forEach(this::expect));
     }
 
@@ -255,22 +261,6 @@ public final class CutOffsetReset {
         Standing now = standings.getOrDefault(group, Standing.NONE);
         return given.getOrDefault(group, Map.of()).entrySet().stream()
                 .anyMatch(each -> now.offset(each.getKey()) != each.getValue());
-    }
-
-    /** A transaction that has its offsets already can commit without its member. */
-    private CompletableFuture<?> findUnfenced(List<String> active) {
-        if (!canEvict()) {
-            unfenced.addAll(active);
-            return CompletableFuture.completedFuture(null);
-        }
-        return flow.each(
-                active,
-                CALLS_AT_ONCE,
-                group -> call(mirror.groups().hasOpenCommit(group), open -> {
-                    if (open) {
-                        unfenced.add(group);
-                    }
-                }));
     }
 
     /** A failure becomes part of the outcome. */
@@ -416,6 +406,9 @@ public final class CutOffsetReset {
             set(row, log, current, offset, target);
             if (isTransactional(row)) {
                 given.computeIfAbsent(row.group(), group -> new HashMap<>()).put(log.at(), offset);
+                if (hasMoved) {
+                    moved.add(row.group());
+                }
             }
             toStore.put(key, new SyncedOffset(target.offset(), State.SYNCED));
         } else {
@@ -466,7 +459,8 @@ public final class CutOffsetReset {
         Set<String> named = new LinkedHashSet<>(blocked.keySet());
         named.addAll(unset);
         Optional<Notice> problem = failure()
-                .or(() -> transactional(StatusCode.CUT_GROUPS_ACTIVE, unfenced))
+                .or(() ->
+                        transactional(StatusCode.CUT_GROUPS_ACTIVE, canFence() ? Set.of() : Set.copyOf(activeGroups())))
                 .or(() -> transactional(StatusCode.CUT_GROUPS_BLOCKED, blocked.keySet()));
         return new Outcome(Texts.named(named, this::name), problem.orElse(null), activeGroups());
     }

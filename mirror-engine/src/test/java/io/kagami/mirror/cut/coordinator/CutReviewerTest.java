@@ -6,6 +6,7 @@ import static io.kagami.mirror.MirrorFixture.stopped;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.MirrorFixture;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.cut.CutPlan;
 import io.kagami.mirror.core.offsets.GroupPosition;
@@ -182,7 +183,7 @@ class CutReviewerTest {
                 .contains(StatusCode.CUT_GROUPS_BLOCKED.name());
         node.groups.put("g", new Standing(Set.of("t"), Map.of()));
         assertThat(fixture.result(review(ALL, false, false)).running()).containsExactly("g");
-        node.hasOpenCommit = true;
+        fixture.missingFeatures.add(Feature.FORMAT_11);
         assertThat(refusal(review(ALL, true, false))).isEqualTo(StatusCode.CUT_GROUPS_ACTIVE);
     }
 

@@ -48,7 +48,6 @@ public final class ReviewFixture {
     final StoredCut stored = new StoredCut(fixture.mirror);
 
     long groupOffset = 3;
-    boolean hasOpenCommit;
 
     public final ConsistentCuts cuts = new ConsistentCuts(
             fixture.mirror, fixture.source, fixture.leaders, syncs, topic -> receipts.contains(topic.name()), () -> {});
@@ -64,7 +63,6 @@ public final class ReviewFixture {
                                 .collect(Collectors.toMap(
                                         id -> id, id -> plans.getOrDefault(id.topic(), plan(0, 0, 0))))));
         fixture.groups.put("standings", any -> completedFuture(groups));
-        fixture.groups.put("hasOpenCommit", any -> completedFuture(hasOpenCommit));
     }
 
     /** @param spanMs between the first and the last commit that the cut drops */

@@ -1,9 +1,9 @@
 package io.kagami.mirror.sync.covered;
 
-import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.MirrorFixture;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.cut.GroupOffsets;
 import io.kagami.mirror.core.cut.GroupRows;
 import io.kagami.mirror.core.offsets.SyncedOffset;
@@ -23,8 +23,10 @@ class CutOffsetResetTest {
     private final StoppingGroup group = new StoppingGroup();
     private final MirrorFixture fixture = group.fixture;
     private final List<CutOffsetReset.Outcome> outcomes = new ArrayList<>();
+    private final List<Object> fenced = new ArrayList<>();
 
     private CompletableFuture<Void> reset(Long atCut, boolean transactional, boolean isNew, boolean last) {
+        fixture.groups.put("fence", arguments -> Stages.after(() -> fenced.add(arguments[1])));
         GroupRows cut = GroupRows.of(Stream.ofNullable(atCut)
                 .map(offset -> new GroupOffsets("g", "t", transactional, Map.of(0, StoppingGroup.position(offset)))));
         return new CutOffsetReset(fixture.mirror, fixture.leaders, group.synced, cut, id -> isNew, topic -> false)
@@ -76,14 +78,26 @@ class CutOffsetResetTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"5, false, ''", "6, false, CUT_OFFSETS_FAILED", "5, true, CUT_GROUPS_ACTIVE"})
-    void aRunningMemberMustNotHaveCommittedBeforeItsEviction(
-            long offsetAtEviction, boolean openCommit, String problem) {
+    @CsvSource({"5, true, ''", "6, true, CUT_OFFSETS_FAILED", "5, false, CUT_GROUPS_ACTIVE"})
+    void aRunningMemberMustNotHaveCommittedBeforeItsEviction(long offsetAtEviction, boolean upgraded, String problem) {
         group.offset = 8;
         group.subscribed = true;
         fixture.groups.put("evict", any -> Stages.after(() -> group.offset = offsetAtEviction));
-        fixture.groups.put("hasOpenCommit", any -> completedFuture(openCommit));
+        if (!upgraded) {
+            fixture.missingFeatures.add(Feature.FORMAT_11);
+        }
         fixture.result(reset(5L, true, false, true));
         assertThat(problems()).containsExactly(problem);
+        assertThat(fenced).hasSize(upgraded ? 1 : 0);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 8, true", "true, 9, false", "false, 8, false"})
+    void aTransactionalGroupWithoutMembersIsFencedUnlessItHasCommittedHere(
+            boolean transactional, long current, boolean expected) {
+        group.sync(8, SyncedOffset.State.SYNCED);
+        group.offset = current;
+        fixture.result(reset(5L, transactional, false, false));
+        assertThat(fenced).isEqualTo(expected ? List.of(Map.of(StoppingGroup.LOG.at(), 5L)) : List.of());
     }
 }

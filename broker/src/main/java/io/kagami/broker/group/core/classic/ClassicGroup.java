@@ -31,6 +31,7 @@ public final class ClassicGroup implements Subscribers {
 
     private final String groupId;
     private final CommittedOffsets offsets = new CommittedOffsets();
+    private final StartingOffsets starts = new StartingOffsets();
     private final Map<String, Member> members = new LinkedHashMap<>();
     private final Map<String, String> staticIds = new HashMap<>();
     /** Ids handed out, with their session timeout, not yet joined with. */
@@ -70,6 +71,10 @@ public final class ClassicGroup implements Subscribers {
 
     public CommittedOffsets offsets() {
         return offsets;
+    }
+
+    public StartingOffsets starts() {
+        return starts;
     }
 
     public GroupPhase phase() {

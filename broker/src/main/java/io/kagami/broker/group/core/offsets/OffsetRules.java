@@ -30,6 +30,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupResult;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
@@ -97,10 +98,33 @@ public final class OffsetRules {
                 : modern == null
                         ? mayCommit(group, request, version, producer != null)
                         : owners.apply(request.groupId()).mayCommit(request, version, producer != null);
+        if (error == Errors.NONE && producer != null && group != null && beganElsewhere(group, request)) {
+            error = Errors.ILLEGAL_GENERATION;
+        }
         if (error == Errors.NONE && group != null && group.member(request.memberId()) != null) {
             rebalance.heard(group, group.member(request.memberId()), nowMs);
         }
         return store(token, request, error, producer, false, limits.commitMetadataMax(), out);
+    }
+
+    /** A member needs no such check, because the failover has removed it. */
+    private static boolean beganElsewhere(ClassicGroup group, OffsetCommitRequestData request) {
+        return request.memberId().isEmpty()
+                && request.topics().stream()
+                        .anyMatch(topic -> topic.partitions().stream()
+                                .anyMatch(row -> group.starts().isReplaced(topic.name(), row.partitionIndex())));
+    }
+
+    /**
+     * A consumer that has begun at another offset than these can no longer send offsets to a transaction, until it has fetched them. Returns the
+     * producers that have sent theirs already.
+     */
+    public Set<Long> fence(String groupId, Map<PartitionName, Long> offsets) {
+        ClassicGroup group = groups.get(groupId);
+        if (group != null) {
+            offsets.forEach(group.starts()::onSet);
+        }
+        return open.producersOf(groupId, offsets.keySet());
     }
 
     /** A mirror is no member, and its commit is not fenced by the group's generation. A lack of room is POLICY_VIOLATION, so that it is not retried. */
@@ -260,7 +284,7 @@ public final class OffsetRules {
                 new Commit(partition.committedOffset(), epoch, metadata, nowMs, expireMs));
     }
 
-    public OffsetFetchResponseGroup fetch(OffsetFetchRequestGroup request, boolean stable) {
+    public OffsetFetchResponseGroup fetch(OffsetFetchRequestGroup request) {
         ReconciledGroup<?, ?> modern = reconciled(request.groupId());
         if (shares.get(request.groupId()) != null) {
             return fetch(request, null);
@@ -269,15 +293,29 @@ public final class OffsetRules {
         if (error != Errors.NONE) {
             return new OffsetFetchResponseGroup().setGroupId(request.groupId()).setErrorCode(error.code());
         }
-        OffsetFetchResponseGroup reply = fetch(request, groups.get(request.groupId()));
-        if (stable) {
-            reply.topics()
-                    .forEach(topic -> topic.partitions().stream()
-                            .filter(row -> open.has(request.groupId(), topic.name(), row.partitionIndex()))
-                            .forEach(row -> row.setErrorCode(Errors.UNSTABLE_OFFSET_COMMIT.code())
-                                    .setCommittedOffset(-1)
-                                    .setCommittedLeaderEpoch(-1)
-                                    .setMetadata("")));
+        return fetch(request, groups.get(request.groupId()));
+    }
+
+    /** Unlike a tool, a consumer names its partitions. */
+    public OffsetFetchResponseGroup fetchStable(OffsetFetchRequestGroup request, Predicate<String> isMirrored) {
+        OffsetFetchResponseGroup reply = fetch(request);
+        for (OffsetFetchResponseTopics topic : reply.topics()) {
+            for (OffsetFetchResponsePartitions row : topic.partitions()) {
+                if (open.has(request.groupId(), topic.name(), row.partitionIndex())) {
+                    row.setErrorCode(Errors.UNSTABLE_OFFSET_COMMIT.code())
+                            .setCommittedOffset(-1)
+                            .setCommittedLeaderEpoch(-1)
+                            .setMetadata("");
+                } else if (request.topics() != null && row.committedOffset() >= 0) {
+                    groups.get(request.groupId())
+                            .starts()
+                            .onFetched(
+                                    topic.name(),
+                                    row.partitionIndex(),
+                                    row.committedOffset(),
+                                    isMirrored.test(topic.name()));
+                }
+            }
         }
         return reply;
     }

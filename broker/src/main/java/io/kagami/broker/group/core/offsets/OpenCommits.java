@@ -2,11 +2,14 @@ package io.kagami.broker.group.core.offsets;
 
 import io.kagami.broker.group.core.record.Footprint;
 import io.kagami.broker.group.core.record.GroupRecord;
+import io.kagami.mirror.core.PartitionName;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /** Offsets that open transactions have committed: they count from the transaction's commit on, never when it is aborted (KIP-98). */
 public final class OpenCommits {
@@ -78,9 +81,21 @@ public final class OpenCommits {
         return byProducer.values().stream().anyMatch(each -> each.containsKey(key));
     }
 
+    /** The producers whose transactions have an offset of the group for one of the partitions. */
+    Set<Long> producersOf(String groupId, Set<PartitionName> partitions) {
+        return byProducer.entrySet().stream()
+                .filter(each -> each.getValue().keySet().stream()
+                        .anyMatch(key -> key instanceof GroupRecord.Offset offset
+                                && offset.groupId().equals(groupId)
+                                && partitions.contains(new PartitionName(offset.topic(), offset.partition()))))
+                .map(Map.Entry::getKey)
+                .collect(Collectors.toSet());
+    }
+
     public boolean of(String groupId) {
-        return byProducer.values().stream().anyMatch(each -> each.keySet().stream()
-                .anyMatch(key -> key.groupId().equals(groupId)));
+        return byProducer.values().stream()
+                .anyMatch(each ->
+                        each.keySet().stream().anyMatch(key -> key.groupId().equals(groupId)));
     }
 
     /** Records that make those commits count no more whose tombstones match. */
