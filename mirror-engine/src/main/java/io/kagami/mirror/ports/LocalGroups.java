@@ -94,7 +94,7 @@ public interface LocalGroups {
 
     /**
      * Keeps transactions from committing work that began before the group got these offsets. It aborts those that have offsets for the partitions. A
-     * consumer that is no member, and has fetched another offset, must fetch it again.
+     * consumer that is no member, and may have fetched another offset, must fetch it again.
      */
     CompletionStage<Void> fence(String group, Map<PartitionName, Long> offsets);
 

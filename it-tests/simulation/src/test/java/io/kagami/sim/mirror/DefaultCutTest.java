@@ -362,12 +362,37 @@ class DefaultCutTest {
             assertThat(world.applications.resume("job", "clicks", 0)).isEqualTo(beyondCut ? 2 : 1);
 
             ok(world.operator.stop("all"));
-            assertThat(world.committed("job", "clicks", 0)).isOne();
             if (beyondCut) {
                 assertRefused(
                         () -> world.applications.sendOffsets("job-1", "job", "clicks", 0, 3),
                         Errors.ILLEGAL_GENERATION);
+                assertThat(world.applications.committed("job", "clicks", 0)).isOne();
+                assertRefused(
+                        () -> world.applications.sendOffsets("job-1", "job", "clicks", 0, 3),
+                        Errors.ILLEGAL_GENERATION);
                 assertThat(world.applications.resume("job", "clicks", 0)).isOne();
+            }
+            world.applications.end(world.applications.sendOffsets("job-1", "job", "clicks", 0, 3), true);
+            assertThat(world.applications.resume("job", "clicks", 0)).isEqualTo(3);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aNewCoordinatorRefusesOneCommitUnlessTheOffsetWasFetchedAfterTheFailover(boolean fetches) {
+        scenario(1, () -> {
+            startApplicationEarly();
+            world.applications.leave("job");
+            world.applications.resume("job", "clicks", 0);
+            world.crash(false);
+
+            ok(world.operator.stop("all"));
+            if (fetches) {
+                assertThat(world.applications.committed("job", "clicks", 0)).isOne();
+            } else {
+                assertRefused(
+                        () -> world.applications.sendOffsets("job-1", "job", "clicks", 0, 3),
+                        Errors.ILLEGAL_GENERATION);
             }
             world.applications.end(world.applications.sendOffsets("job-1", "job", "clicks", 0, 3), true);
             assertThat(world.applications.resume("job", "clicks", 0)).isEqualTo(3);

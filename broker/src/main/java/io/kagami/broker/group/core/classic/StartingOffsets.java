@@ -11,15 +11,28 @@ import java.util.Map;
  */
 public final class StartingOffsets {
     private static final long REPLACED = -1;
+    /** A failover has set an offset that a consumer may have fetched from an earlier coordinator. */
+    private static final long UNKNOWN = -2;
 
-    /** Null while it is empty, as it is for most groups. */
+    /** Null until it is needed, which is never for most groups. */
     private Map<PartitionName, Long> offsets;
 
-    /** A consumer has fetched the committed offset. */
-    public void onFetched(String topic, int partition, long offset, boolean mirrored) {
+    private Map<PartitionName, Long> offsets() {
+        offsets = offsets == null ? new PackedMap<>(Codec.PARTITION, Codec.NUMBER) : offsets;
+        return offsets;
+    }
+
+    /** An old consumer or a tool has fetched the committed offset. */
+    public void onFetched(String topic, int partition) {
+        if (offsets != null) {
+            offsets.remove(new PartitionName(topic, partition), UNKNOWN);
+        }
+    }
+
+    /** A consumer has fetched it. */
+    public void onFetchedStable(String topic, int partition, long offset, boolean mirrored) {
         if (mirrored) {
-            offsets = offsets == null ? new PackedMap<>(Codec.PARTITION, Codec.NUMBER) : offsets;
-            offsets.put(new PartitionName(topic, partition), offset);
+            offsets().put(new PartitionName(topic, partition), offset);
         } else if (offsets != null) {
             offsets.remove(new PartitionName(topic, partition));
         }
@@ -27,12 +40,15 @@ public final class StartingOffsets {
 
     /** A failover has decided where the group continues. */
     public void onSet(PartitionName at, long offset) {
-        if (offsets != null) {
-            offsets.computeIfPresent(at, (_, fetched) -> fetched == offset ? fetched : REPLACED);
-        }
+        offsets().merge(at, UNKNOWN, (fetched, _) -> fetched == offset || fetched == UNKNOWN ? fetched : REPLACED);
     }
 
-    public boolean isReplaced(String topic, int partition) {
-        return offsets != null && offsets.getOrDefault(new PartitionName(topic, partition), 0L) == REPLACED;
+    /** A doubt refuses only one commit, because an application that seeks by itself never fetches. */
+    public boolean refusesCommit(String topic, int partition) {
+        if (offsets == null) {
+            return false;
+        }
+        PartitionName at = new PartitionName(topic, partition);
+        return offsets.remove(at, UNKNOWN) || offsets.getOrDefault(at, 0L) == REPLACED;
     }
 }

@@ -98,7 +98,9 @@ public final class OffsetRules {
                 : modern == null
                         ? mayCommit(group, request, version, producer != null)
                         : owners.apply(request.groupId()).mayCommit(request, version, producer != null);
-        if (error == Errors.NONE && producer != null && group != null && beganElsewhere(group, request)) {
+        // A member needs no such check, because the failover has removed it.
+        boolean standalone = producer != null && request.memberId().isEmpty();
+        if (error == Errors.NONE && standalone && group != null && beganElsewhere(group, request)) {
             error = Errors.ILLEGAL_GENERATION;
         }
         if (error == Errors.NONE && group != null && group.member(request.memberId()) != null) {
@@ -107,16 +109,18 @@ public final class OffsetRules {
         return store(token, request, error, producer, false, limits.commitMetadataMax(), out);
     }
 
-    /** A member needs no such check, because the failover has removed it. */
     private static boolean beganElsewhere(ClassicGroup group, OffsetCommitRequestData request) {
-        return request.memberId().isEmpty()
-                && request.topics().stream()
-                        .anyMatch(topic -> topic.partitions().stream()
-                                .anyMatch(row -> group.starts().isReplaced(topic.name(), row.partitionIndex())));
+        boolean refused = false;
+        for (OffsetCommitRequestTopic topic : request.topics()) {
+            for (OffsetCommitRequestPartition row : topic.partitions()) {
+                refused |= group.starts().refusesCommit(topic.name(), row.partitionIndex());
+            }
+        }
+        return refused;
     }
 
     /**
-     * A consumer that has begun at another offset than these can no longer send offsets to a transaction, until it has fetched them. Returns the
+     * A consumer that may have begun at another offset than these can no longer send offsets to a transaction, until it has fetched them. Returns the
      * producers that have sent theirs already.
      */
     public Set<Long> fence(String groupId, Map<PartitionName, Long> offsets) {
@@ -309,7 +313,7 @@ public final class OffsetRules {
                 } else if (request.topics() != null && row.committedOffset() >= 0) {
                     groups.get(request.groupId())
                             .starts()
-                            .onFetched(
+                            .onFetchedStable(
                                     topic.name(),
                                     row.partitionIndex(),
                                     row.committedOffset(),
@@ -339,10 +343,11 @@ public final class OffsetRules {
             OffsetFetchResponseTopics row =
                     new OffsetFetchResponseTopics().setName(topic.name()).setTopicId(topic.topicId());
             for (int partition : topic.partitionIndexes()) {
-                row.partitions()
-                        .add(row(
-                                partition,
-                                group == null ? null : group.offsets().get(topic.name(), partition)));
+                Commit commit = group == null ? null : group.offsets().get(topic.name(), partition);
+                if (commit != null) {
+                    group.starts().onFetched(topic.name(), partition);
+                }
+                row.partitions().add(row(partition, commit));
             }
             reply.topics().add(row);
         }
