@@ -8,8 +8,10 @@ import io.kagami.broker.group.core.classic.GroupLimits;
 import io.kagami.broker.group.core.classic.Outcome;
 import io.kagami.broker.group.core.offsets.OffsetRetention;
 import io.kagami.broker.group.core.record.GroupRecord.Commit;
+import io.kagami.mirror.core.PartitionName;
 import java.lang.management.ManagementFactory;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupResult;
@@ -221,6 +223,16 @@ class CommittedOffsetsTest {
         assertThat(group.committed("g").committedOffset()).isEqualTo(43);
         group.endTransaction(PRODUCER, commit);
         assertThat(stable("g").committedOffset()).isEqualTo(43);
+    }
+
+    @Test
+    void aFenceFindsOnlyTheTransactionsOfItsGroupAndPartitions() {
+        commitInTransaction("g", 42);
+        Map<PartitionName, Long> first = Map.of(new PartitionName("t", 0), 1L);
+        assertThat(group.shard.fence("g", first)).containsExactly(PRODUCER);
+        assertThat(group.shard.fence("other", first)).isEmpty();
+        assertThat(group.shard.fence("g", Map.of(new PartitionName("t", 1), 1L)))
+                .isEmpty();
     }
 
     @Test
