@@ -24,6 +24,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
@@ -73,6 +74,15 @@ class LongNamesIT {
     /** The names of one kind differ only at their end, which no output shows. */
     private static String name(char kind, int number) {
         return String.valueOf(kind).repeat(Short.MAX_VALUE - 3) + "%03d".formatted(number);
+    }
+
+    /** Each group and topic takes several times the group's ID, so this heap has room for only a few hundred such pairs. */
+    private static Map<TopicPartition, OffsetAndMetadata> offsetsOf(String group) {
+        Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>(OFFSETS);
+        offsets.keySet()
+                .removeIf(at -> !group.equals(GROUPS.getFirst())
+                        && !List.of("t0", "t99").contains(at.topic()));
+        return offsets;
     }
 
     @Test
@@ -140,8 +150,8 @@ class LongNamesIT {
                 TOPICS.stream().map(topic -> new NewTopic(topic, 1, (short) 1)).toList());
         Fill.one(source.bootstrap(), TOPICS.toArray(String[]::new));
         try (Admin admin = Fill.admin(source.bootstrap())) {
-            GROUPS.forEach(group ->
-                    Fill.get(admin.alterConsumerGroupOffsets(group, OFFSETS).all()));
+            GROUPS.forEach(group -> Fill.get(
+                    admin.alterConsumerGroupOffsets(group, offsetsOf(group)).all()));
         }
     }
 
@@ -202,7 +212,7 @@ class LongNamesIT {
                                 .filter(offset -> offset.offset() == 1
                                         && offset.metadata().length() == 4096)
                                 .count())
-                        .isEqualTo(TOPICS.size());
+                        .isEqualTo(offsetsOf(group).size());
             }
         }
     }
@@ -228,7 +238,7 @@ class LongNamesIT {
                         .ok()
                         .out()
                         .length())
-                .isBetween(1 << 20, 2 << 20);
+                .isBetween(50_000, 200_000);
     }
 
     private void assertReceipts() {

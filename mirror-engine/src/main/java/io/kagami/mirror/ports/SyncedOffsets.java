@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 
@@ -45,8 +46,8 @@ public interface SyncedOffsets {
     /** The mirror's keys that have a group. This scans the whole store. */
     Stream<Key> groupKeys(String mirror);
 
-    /** Whether this node's heap has room for further offsets of the mirrors that it coordinates. */
-    boolean hasRoom();
+    /** Tells for each further offset of one portion, by its group, whether the heap of this coordinator has room for it. */
+    Predicate<String> room();
 
     /** Completes when the values are on disk; {@link #last} shows them then. */
     CompletionStage<Void> put(String mirror, Map<Key, Long> values);

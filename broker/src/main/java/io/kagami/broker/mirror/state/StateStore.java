@@ -54,6 +54,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -154,8 +155,8 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
     }
 
     @Override
-    public boolean hasRoom() {
-        return memory.hasSyncedRoom();
+    public Predicate<String> room() {
+        return SyncedFootprint.within(memory.syncedRoom());
     }
 
     private void dropLostClaims(TopicImage topic) {

@@ -6,8 +6,11 @@ import io.kagami.broker.mirror.core.StoreKey;
 import io.kagami.broker.partition.shard.CoordinatorMemory;
 import io.kagami.mirror.core.packed.OffsetMap;
 import io.kagami.mirror.core.packed.PackedMap;
+import io.kagami.protocol.LongNames;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 
 /**
  * Counts the heap that synced offsets take outside their groups. The store's own tables know their size, and those of the mirror's coordinator have the
@@ -26,7 +29,22 @@ final class SyncedFootprint {
     private static final int EXPECTED_PER_GROUP_AND_TOPIC = 30;
     private static final int EXPECTED_PER_CHARACTER = 3;
 
+    /** A row with a long ID fills a block alone, so it shares nothing with its neighbours. This counts for each offset. */
+    private static final int EXPECTED_PER_LONG_CHARACTER = 6;
+
     private SyncedFootprint() {}
+
+    /**
+     * Admits the new offsets of one portion by their group. A portion of ordinary ones is small, and counts once it is stored. One with long IDs could
+     * exceed the heap, or at least leave no room to commit any of its offsets.
+     */
+    static Predicate<String> within(long roomBytes) {
+        AtomicLong left = new AtomicLong(roomBytes);
+        return group -> {
+            long bytes = EXPECTED_PER_LONG_CHARACTER * LongNames.weight(group);
+            return bytes < left.getAndUpdate(before -> bytes < before ? before - bytes : before);
+        };
+    }
 
     /**
      * For {@link CoordinatorMemory#settleMirrors}.
@@ -58,7 +76,8 @@ final class SyncedFootprint {
             expectedRows += (long) ROWS_PER_GROUP_AND_TOPIC * copy.rowCount();
             expectedBytes += (long) EXPECTED_PER_OFFSET * copy.size()
                     + (long) EXPECTED_PER_GROUP_AND_TOPIC * copy.rowCount()
-                    + EXPECTED_PER_CHARACTER * copy.rowCharacters();
+                    + EXPECTED_PER_CHARACTER * copy.rowCharacters()
+                    + EXPECTED_PER_LONG_CHARACTER * copy.longCharacters();
         }
         long missingRows = Math.max(0, expectedRows - rows.size());
         return bytes + (missingRows == 0 ? 0 : (long) ((double) missingRows / expectedRows * expectedBytes));

@@ -58,9 +58,9 @@ public final class CoordinatorMemory {
         return Map.copyOf(mirrorShards);
     }
 
-    /** Whether a mirror may add offsets. */
-    public boolean hasSyncedRoom() {
-        return used() < Allowance.syncedShare(limit);
+    /** The bytes of offsets that mirrors may add. It can be negative. */
+    public long syncedRoom() {
+        return Allowance.syncedShare(limit) - used();
     }
 
     private long excessMax(boolean existing) {

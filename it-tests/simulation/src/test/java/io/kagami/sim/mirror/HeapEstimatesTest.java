@@ -127,6 +127,24 @@ class HeapEstimatesTest {
     }
 
     @Test
+    void aGroupWhoseLongIdDoesNotFitKeepsNoOtherFromBeingSynced() {
+        long limit = 1_000_000;
+        MirrorWorld.simulate(1, 1, Map.of("coordinator.state.max.bytes", Long.toString(limit)), started -> {
+            world = started;
+            mirror(20, 1);
+            commit("x".repeat(30_000), 20, 1, 1, "");
+            commit("ordinary", 20, 1, 1, "");
+            world.run(30_000);
+
+            assertThat(world.committed("ordinary", "t19", 0)).isOne();
+            assertThat(BrokerAccess.coordinatorBytes(world.coordinator().broker()))
+                    .isLessThan(limit);
+            assertThat(world.operator.check("all").findings())
+                    .anyMatch(finding -> finding.notice().is(StatusCode.GROUPS_REFUSED));
+        });
+    }
+
+    @Test
     void theCoordinatorOfAMirrorRefusesOffsetsForWhichOnlyOtherNodesHaveRoom() {
         long limit = 100_000;
         Map<String, String> settings = Map.of(

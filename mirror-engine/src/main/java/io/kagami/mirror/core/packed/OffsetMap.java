@@ -1,5 +1,6 @@
 package io.kagami.mirror.core.packed;
 
+import io.kagami.protocol.LongNames;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -36,6 +37,7 @@ public final class OffsetMap<K, T, V> extends PackedMap<K, V> {
     private final Numbering<String> groups;
     private int rowCount;
     private long rowCharacters;
+    private long longCharacters;
 
     public OffsetMap(Shape<K, T> shape, Codec<V> values) {
         this(shape, new Numbering<>(), new Numbering<>(), values);
@@ -68,15 +70,19 @@ public final class OffsetMap<K, T, V> extends PackedMap<K, V> {
         int group = groups.admit(shape.group().apply(key));
         Fields out = new Fields(16).ordinal(topic).ordinal(group);
         int rowBytes = out.position();
-        return blocks.put(out.ordinal(shape.partition().applyAsInt(key)).toBytes(), value, rowBytes, () -> {
-            topics.use(topic);
-            groups.use(group);
-            count(key, 1);
-        });
+        Fields earlier =
+                blocks.put(out.ordinal(shape.partition().applyAsInt(key)).toBytes(), value, rowBytes, () -> {
+                    topics.use(topic);
+                    groups.use(group);
+                    count(key, 1);
+                });
+        longCharacters += earlier == null ? longWeight(key) : 0;
+        return earlier;
     }
 
     @Override
     void afterRemoval(K key) {
+        longCharacters -= longWeight(key);
         if (!hasRow(shape.topic().apply(key), shape.group().apply(key))) {
             topics.release(shape.topic().apply(key));
             groups.release(shape.group().apply(key));
@@ -87,7 +93,14 @@ public final class OffsetMap<K, T, V> extends PackedMap<K, V> {
     private void count(K key, int rows) {
         String group = shape.group().apply(key);
         rowCount += rows;
-        rowCharacters += group == null ? 0 : (long) rows * group.length();
+        rowCharacters += group == null ? 0 : rows * (group.length() - LongNames.weight(group));
+    }
+
+    /** A negative partition holds a fact about the group, and no offset. */
+    private long longWeight(K key) {
+        return shape.partition().applyAsInt(key) < 0
+                ? 0
+                : LongNames.weight(shape.group().apply(key));
     }
 
     @Override
@@ -97,6 +110,7 @@ public final class OffsetMap<K, T, V> extends PackedMap<K, V> {
         groups.clear();
         rowCount = 0;
         rowCharacters = 0;
+        longCharacters = 0;
     }
 
     @Override
@@ -108,9 +122,14 @@ public final class OffsetMap<K, T, V> extends PackedMap<K, V> {
         return rowCount;
     }
 
-    /** The sum of the lengths of all rows' group IDs. */
+    /** The sum of the lengths of all rows' group IDs, without the long ones. */
     public synchronized long rowCharacters() {
         return rowCharacters;
+    }
+
+    /** The sum of the lengths of all offsets' long group IDs. */
+    public synchronized long longCharacters() {
+        return longCharacters;
     }
 
     public synchronized int groupCount() {

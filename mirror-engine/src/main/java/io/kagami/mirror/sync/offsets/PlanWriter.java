@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -136,13 +137,13 @@ final class PlanWriter {
     /** Confirms the offsets that are in sync, and returns those that need a plan. */
     private List<Read> changed(List<Read> reads, Map<String, Standing> groups, long requestedAtMs) {
         List<Read> changed = new ArrayList<>();
-        boolean hasRoom = mirror.synced().hasRoom();
+        Predicate<String> room = mirror.synced().room();
         for (Read read : reads) {
             Standing group = groups.get(read.key().group());
             Position earlier = scope.logs().get(read.partition());
             if (group == null) {
                 omit(read.key().group(), read.partition());
-            } else if (!hasRoom && synced.get(read.key()) == null) {
+            } else if (synced.get(read.key()) == null && !room.test(read.key().group())) {
                 refuse(read);
             } else if (!stable
                     && earlier != null

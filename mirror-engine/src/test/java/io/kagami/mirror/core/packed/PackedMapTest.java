@@ -89,7 +89,8 @@ class PackedMapTest {
             }
         }
         map.removeTopics(topic -> true);
-        assertThat(List.of(map.bytes(), map.rowCharacters())).containsOnly(0L);
+        assertThat(List.of(map.bytes(), map.rowCharacters(), map.longCharacters()))
+                .containsOnly(0L);
     }
 
     private static void assertSameRows(
