@@ -166,6 +166,18 @@ class TargetSafetyTest {
     }
 
     @Test
+    void noRecordGetsTheAppendTimeOfATargetThatIsSlowToApplyConfigs() {
+        simulate(world -> {
+            world.configs.put("message.timestamp.type", "LogAppendTime");
+            world.target.configLagMs = 8_000;
+            world.pushDrainedTopic();
+            world.writer.write(4);
+            assertThat(world.awaitPushed()).isEmpty();
+            world.handOver();
+        });
+    }
+
+    @Test
     void markersMustFitIntoTheSizeLimit() {
         simulate(world -> {
             world.source.create(TOPIC, 1);

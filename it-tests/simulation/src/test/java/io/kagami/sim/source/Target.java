@@ -88,6 +88,12 @@ public final class Target {
             Consumer<ApiMessage> respond,
             Runnable close) {}
 
+    /** How long the logs use their earlier configs, although the brokers describe the new ones. */
+    public long configLagMs;
+
+    /** By topic, until when and which. */
+    private final Map<String, Map.Entry<Long, Map<String, String>>> outdated = new TreeMap<>();
+
     /** Only connections that are opened later see the added APIs. */
     public Target(Source source) {
         this.source = source;
@@ -146,6 +152,18 @@ public final class Target {
         Map<String, String> configs = new TreeMap<>(source.defaults);
         configs.putAll(source.configs.getOrDefault(topic, Map.of()));
         return configs;
+    }
+
+    /** Precedes a change of the topic's configs. */
+    void onAlter(String topic) {
+        outdated.put(topic, Map.entry(source.env.wallMs() + configLagMs, configsOfLog(topic)));
+    }
+
+    Map<String, String> configsOfLog(String topic) {
+        var earlier = outdated.get(topic);
+        return earlier != null && configLagMs > 0 && source.env.wallMs() < earlier.getKey()
+                ? earlier.getValue()
+                : configs(topic);
     }
 
     /** Null if the partition does not exist. */

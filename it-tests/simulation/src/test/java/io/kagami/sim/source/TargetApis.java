@@ -336,6 +336,9 @@ record TargetApis(Source source, Target target, int self) {
                     : isValid(overrides) ? refusal(name, AclOperation.ALTER_CONFIGS) : Errors.INVALID_CONFIG;
             if (error == Errors.NONE && !request.validateOnly()) {
                 source.env.note(name + " has " + overrides);
+                if (!group) {
+                    target.onAlter(name);
+                }
                 stored.put(name, overrides);
             }
             body.responses()

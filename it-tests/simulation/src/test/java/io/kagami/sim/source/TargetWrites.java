@@ -71,12 +71,15 @@ final class TargetWrites {
                 MemoryRecords records = MemoryRecords.readableRecords(
                         ByteBuffer.wrap(Utils.toArray(((MemoryRecords) data.records()).buffer())));
                 Errors error = target.allows(ResourceType.TOPIC, AclOperation.WRITE)
-                        ? validate(records, target.configs(topic.name()))
+                        ? validate(records, target.configsOfLog(topic.name()))
                         : Errors.TOPIC_AUTHORIZATION_FAILED;
-                append(new TopicPartition(topic.name(), data.index()), records, error, appended -> result.setErrorCode(
-                                appended.error().code())
-                        .setBaseOffset(appended.baseOffset())
-                        .setLogAppendTimeMs(appended.appendTimeMs()));
+                append(
+                        new TopicPartition(topic.name(), data.index()),
+                        records,
+                        error,
+                        appended -> result.setErrorCode(appended.error().code())
+                                .setBaseOffset(appended.baseOffset())
+                                .setLogAppendTimeMs(appended.appendTimeMs()));
             }
         }
     }

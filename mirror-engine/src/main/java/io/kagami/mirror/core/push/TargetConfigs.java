@@ -52,6 +52,10 @@ public record TargetConfigs(Map<String, String> values, Set<String> overridden) 
         return overridden.contains(key) ? values.get(key) : null;
     }
 
+    public boolean stampsRecords() {
+        return has(TIMESTAMP_TYPE, "LogAppendTime");
+    }
+
     public boolean isCompacted() {
         return values.getOrDefault(POLICY, "").contains("compact");
     }

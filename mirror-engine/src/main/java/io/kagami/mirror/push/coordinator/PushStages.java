@@ -46,12 +46,18 @@ final class PushStages {
     /** A broker describes a new config slightly before its logs use it. */
     private static final long CONFIG_DELAY_MS = 1_000;
 
+    /** A busy broker can take seconds, and no request shows it. A record that it stamps meanwhile differs for good. */
+    private static final long TIMESTAMP_TYPE_DELAY_MS = 10_000;
+
     private final PushPeers peers;
     private final Supplier<List<String>> changedTopics;
     private final Flow.Gate steps;
     private final Sweeps sweeps;
     private final Map<String, Operation> claims = new HashMap<>();
     private final Set<String> busy = new HashSet<>();
+    /** The topics whose target has stamped records until this step. They wait without a turn, so that they delay no other. */
+    private final Set<String> stamping = new HashSet<>();
+
     private final Map<String, Reason> problems = new TreeMap<>();
 
     /** By topic, the ID of each push whose handover is complete on the target. A frozen cluster cannot copy the records back, so it keeps its own. */
@@ -125,7 +131,7 @@ final class PushStages {
                             .pushed(name)
                             .map(this::step)
                             .orElse(completedFuture(null))
-                            .thenApply(done -> 0L))
+                            .thenApply(done -> stamping.remove(name) ? TIMESTAMP_TYPE_DELAY_MS : 0L))
                     .exceptionally(failure -> {
                         problems.put(name, Texts.why(failure));
                         return RETRY_MS;
@@ -151,7 +157,10 @@ final class PushStages {
 
     private CompletableFuture<Void> step(PushedTopic topic) {
         return switch (topic.push().stage()) {
-            case PREPARING -> setConfigs(topic).thenCompose(set -> peers.change(List.of(topic.to(Push.Stage.PUSHING))));
+            case PREPARING ->
+                setConfigs(topic)
+                        .thenCompose(set -> peers.change(
+                                stamping.contains(topic.name()) ? List.of() : List.of(topic.to(Push.Stage.PUSHING))));
             case CLOSED, RESTORING ->
                 peers.change(claims.containsKey(topic.name()) ? List.of() : List.of(topic.to(Push.Stage.PREPARING)));
             case HANDED_OVER ->
@@ -194,6 +203,9 @@ final class PushStages {
         foreign.keySet().retainAll(PushConfigs.ALTERING_RECORDS);
         if (!foreign.isEmpty()) {
             throw new Halt(StatusCode.PUSH_CONFIGS_CONFLICT.of("configs", TargetConfigs.describe(foreign)));
+        }
+        if (configs.stampsRecords()) {
+            stamping.add(topic.name());
         }
         return changes;
     }
