@@ -61,12 +61,11 @@ abstract class KafkaSuite {
                 .as("%s; on Kafka: %s", listed.className(), control)
                 .noneMatch(result -> result.is(Verdict.FAILED));
         if (METHODS == null) {
-            // A test that stops a random broker passes if that one is no controller, and is not counted otherwise.
             assertThat(required.stream()
                             .filter(result -> result.is(Verdict.PASSED))
                             .count())
                     .as("tests of %s that pass", listed.className())
-                    .isGreaterThanOrEqualTo(listed.passing());
+                    .isEqualTo(listed.passing());
         }
     }
 
